@@ -31,7 +31,7 @@ final class Appends {
     return endOffset;
   }
 
-  void append(ByteBuffer batches, long highWatermark, Step step) {
+  void append(ByteBuffer batches, long highWatermark, QuorumStep step) {
     List<RecordBatch> all = RecordBatches.list(batches.duplicate());
     if (all.isEmpty()) {
       return;
@@ -47,7 +47,7 @@ final class Appends {
    * Writes the collected appends if the disk is free. Otherwise they wait, together with further
    * appends.
    */
-  void flush(long highWatermark, Step step) {
+  void flush(long highWatermark, QuorumStep step) {
     if (writer.isBusy() || gathered.isEmpty()) {
       return;
     }

@@ -31,12 +31,12 @@ final class ElectionStallReporter {
   }
 
   /** The quorum is still forming, which needs all voters. */
-  void formingLasts(QuorumBootstrap bootstrap, Step step) {
+  void formingLasts(QuorumBootstrap bootstrap, QuorumStep step) {
     lasts(() -> forming(bootstrap.missing()), step);
   }
 
   /** An election has ended without a majority. */
-  void electionLasts(Ballot lost, Step step) {
+  void electionLasts(Ballot lost, QuorumStep step) {
     lasts(
         () ->
             "%d of %d votes are needed, but these voters did not answer: %s"
@@ -45,7 +45,7 @@ final class ElectionStallReporter {
   }
 
   /** This member cannot be elected, and is looking for the leader. */
-  void searchLasts(Voters voters, Step step) {
+  void searchLasts(Voters voters, QuorumStep step) {
     lasts(
         () ->
             "no voter knows a leader; most of the voters must run: %s"
@@ -53,7 +53,7 @@ final class ElectionStallReporter {
         step);
   }
 
-  private void lasts(Supplier<String> reason, Step step) {
+  private void lasts(Supplier<String> reason, QuorumStep step) {
     if (since == NONE) {
       since = step.now();
       reportAt = since + FIRST_REPORT;

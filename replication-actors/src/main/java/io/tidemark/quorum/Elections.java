@@ -35,7 +35,7 @@ final class Elections {
   }
 
   /** The order of the checks is that of docs/protocol.md. A pre-vote changes nothing here. */
-  void voteArrived(long token, VoteRequest request, Step step) {
+  void voteArrived(long token, VoteRequest request, QuorumStep step) {
     if (!concernsMe(request)) {
       answer(token, request, ErrorCode.INCONSISTENT_VOTER_SET, false, step);
     } else if (!roles.isReachable(request.epoch(), step)
@@ -63,7 +63,7 @@ final class Elections {
         && me.directoryId().equals(request.voterDirectory());
   }
 
-  private void vote(long token, VoteRequest request, Step step) {
+  private void vote(long token, VoteRequest request, QuorumStep step) {
     QuorumVote own = roles.voteStore.vote();
     boolean newer = request.epoch() > own.epoch();
     boolean again =
@@ -99,7 +99,7 @@ final class Elections {
   }
 
   private void answer(
-      long token, VoteRequest request, ErrorCode error, boolean granted, Step step) {
+      long token, VoteRequest request, ErrorCode error, boolean granted, QuorumStep step) {
     step.add(
         new QuorumEffect.AnswerVote(
             token,
@@ -112,7 +112,7 @@ final class Elections {
    * trust the dead leader. Its answer would then stop this member from standing for election, and
    * that would confirm its belief.
    */
-  void voteAnswered(VoteResponse response, Step step) {
+  void voteAnswered(VoteResponse response, QuorumStep step) {
     boolean asked =
         response.preVote()
             ? roles.state == PROSPECTIVE
@@ -142,7 +142,7 @@ final class Elections {
    * ignores epochs without a leader. Such an epoch may belong to a single voter that never gets a
    * majority, and would separate the observer from the real leader.
    */
-  boolean heard(int epoch, int leader, Step step) {
+  boolean heard(int epoch, int leader, QuorumStep step) {
     boolean known = leader != NOBODY && leader != me.self();
     if (roles.state == FORMING || epoch < roles.epoch() || !roles.isReachable(epoch, step)) {
       return false;
@@ -165,7 +165,7 @@ final class Elections {
     return false;
   }
 
-  void beginArrived(BeginQuorumEpoch message, Step step) {
+  void beginArrived(BeginQuorumEpoch message, QuorumStep step) {
     if (me.directoryId().equals(message.voterDirectory())) {
       heard(message.epoch(), message.leaderId(), step);
     }
@@ -174,7 +174,7 @@ final class Elections {
   /**
    * The first successor stands for election immediately; each further one waits a little longer.
    */
-  void endArrived(EndQuorumEpoch message, Step step) {
+  void endArrived(EndQuorumEpoch message, QuorumStep step) {
     if (roles.state == FORMING
         || !me.directoryId().equals(message.voterDirectory())
         || message.epoch() < roles.epoch()
@@ -197,7 +197,7 @@ final class Elections {
    * The leader is probably dead, but not certainly. The pre-vote finds out what the other voters
    * know.
    */
-  void suspected(int voter, Step step) {
+  void suspected(int voter, QuorumStep step) {
     if (roles.leading != null) {
       roles.leading.suspected(voter);
     } else if (roles.state == FOLLOWER && roles.following.leader() == voter) {

@@ -13,8 +13,7 @@ import io.tidemark.replica.FollowerCore;
 import io.tidemark.replica.FollowerCore.Following;
 import io.tidemark.replica.LogWriter;
 import io.tidemark.replica.ReplicaEffect;
-import java.util.ArrayList;
-import java.util.List;
+import io.tidemark.replica.Step;
 import java.util.function.Consumer;
 
 /** Follows one leader during one epoch, and suspects it when its answers stop. */
@@ -49,9 +48,9 @@ final class FollowerRole {
    */
   record Start(LogWriter writer, long committed, long firstRequestId) {}
 
-  void start(Step step) {
+  void start(QuorumStep step) {
     renew(step);
-    run(step, out -> core.start(step.now(), out));
+    run(step, out -> core.start(out));
   }
 
   int leader() {
@@ -93,7 +92,7 @@ final class FollowerRole {
     return snapshot != null && snapshot.isAnswerTo(requestId);
   }
 
-  void fetchAnswered(long requestId, FetchResponse response, Step step) {
+  void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
     if (core.isAnswerTo(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
       renew(step);
       snapshot = new SnapshotFetch(core.following(), settings, core.nextRequestId());
@@ -105,7 +104,7 @@ final class FollowerRole {
       renew(step);
     }
     FetchResponse own = withOwnStart(response);
-    run(step, out -> core.fetchAnswered(requestId, own, step.now(), out));
+    run(step, out -> core.fetchAnswered(requestId, own, out));
   }
 
   /**
@@ -125,7 +124,7 @@ final class FollowerRole {
         response.records());
   }
 
-  void snapshotAnswered(FetchSnapshotResponse response, Step step) {
+  void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
     if (writer.isBusy()) {
       return;
     }
@@ -147,26 +146,26 @@ final class FollowerRole {
   }
 
   void offsetsForLeaderEpochAnswered(
-      long requestId, OffsetsForLeaderEpochResponse response, Step step) {
-    run(step, out -> core.offsetsForLeaderEpochAnswered(requestId, response, step.now(), out));
+      long requestId, OffsetsForLeaderEpochResponse response, QuorumStep step) {
+    run(step, out -> core.offsetsForLeaderEpochAnswered(requestId, response, out));
   }
 
   /** A slow local disk must not look like a silent leader. */
-  void persisted(LogEvent event, Step step) {
+  void persisted(LogEvent event, QuorumStep step) {
     renew(step);
-    run(step, out -> core.persisted(step.now(), out));
+    run(step, out -> core.persisted(out));
     if (event instanceof SnapshotInstalled) {
       snapshot = null;
-      run(step, out -> core.start(step.now(), out));
+      run(step, out -> core.start(out));
     }
   }
 
-  void timePassed(Step step) {
+  void timePassed(QuorumStep step) {
     if (snapshot != null) {
       snapshot.timePassed(step);
       return;
     }
-    run(step, out -> core.timePassed(step.now(), out));
+    run(step, out -> core.timePassed(out));
   }
 
   /**
@@ -188,7 +187,7 @@ final class FollowerRole {
   }
 
   /** After a leader's death, its followers take turns within a quarter of the timeout. */
-  private void renew(Step step) {
+  private void renew(QuorumStep step) {
     if (!suspected) {
       long timeout = settings.fetchTimeoutNanos();
       int self = core.following().self();
@@ -208,15 +207,15 @@ final class FollowerRole {
    * records, so a legitimate leader has them too. The request therefore proves that some member
    * broke a promise, and truncating would hide the loss.
    */
-  private void run(Step step, Consumer<List<ReplicaEffect>> work) {
-    List<ReplicaEffect> out = new ArrayList<>();
+  private void run(QuorumStep step, Consumer<Step> work) {
+    Step out = new Step(step.now());
     work.accept(out);
-    for (ReplicaEffect effect : out) {
+    for (ReplicaEffect effect : out.effects()) {
       if (effect instanceof ReplicaEffect.Persist persist && breaks(persist.event())) {
         return;
       }
     }
-    out.forEach(effect -> step.add(new QuorumEffect.Replicate(effect)));
+    out.effects().forEach(effect -> step.add(new QuorumEffect.Replicate(effect)));
   }
 
   private boolean breaks(LogEvent event) {

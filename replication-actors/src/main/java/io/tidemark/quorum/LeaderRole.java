@@ -54,7 +54,13 @@ final class LeaderRole {
     this.settings = settings;
     this.writer = from.writer();
     long end = writer.log().endOffset();
-    this.core = new LeaderCore(self, epoch, writer, from.rule(), from.highWatermark());
+    this.core =
+        new LeaderCore(
+            new CurrentLeader(self, epoch),
+            writer,
+            from.rule(),
+            new QuorumFetchPolicy(),
+            from.highWatermark());
     long votersAt = writer.log().quorum().voterSets().latestOffset();
     this.contact = from.contact();
     this.hello = from.hello();
@@ -76,7 +82,7 @@ final class LeaderRole {
    * Appends the first record of the epoch. When it is committed, all records of older epochs are
    * committed too (Raft §8).
    */
-  void start(Step step) {
+  void start(QuorumStep step) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, CONTROL_BATCH_BYTES);
     ByteBuffer key = ByteBuffer.allocate(4).putShort((short) 0).putShort(LEADER_CHANGE).flip();
     ByteBuffer value = ByteBuffer.allocate(8).putInt(self).putInt(core.epoch()).flip();
@@ -107,7 +113,7 @@ final class LeaderRole {
   }
 
   /** Handles a request to this leader. Every request gets an answer, immediately or later. */
-  void asked(long token, ReplicaRequest<?> request, Step step) {
+  void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
     if (request instanceof FetchRequest fetch) {
       fetch(token, fetch, step);
     } else if (request instanceof FetchSnapshotRequest piece) {
@@ -128,7 +134,7 @@ final class LeaderRole {
    * Handles a fetch. Any fetch with this epoch proves that the voter follows, whatever its log
    * contains.
    */
-  private void fetch(long token, FetchRequest request, Step step) {
+  private void fetch(long token, FetchRequest request, QuorumStep step) {
     if (request.leaderEpoch() == core.epoch()) {
       heard(request.replicaId(), request.directoryId(), step);
     }
@@ -137,7 +143,7 @@ final class LeaderRole {
       step.answer(token, response);
       return;
     }
-    step.replicate(out -> core.fetch(token, request, step.now(), out));
+    step.replicate(out -> core.fetch(token, request, out));
   }
 
   /**
@@ -166,7 +172,7 @@ final class LeaderRole {
   }
 
   /** Sends a part of the snapshot. The request counts as a sign of life, like a fetch. */
-  private void fetchSnapshot(long token, FetchSnapshotRequest request, Step step) {
+  private void fetchSnapshot(long token, FetchSnapshotRequest request, QuorumStep step) {
     LogSnapshot snapshot = writer.log().snapshot();
     boolean isLatest =
         request.snapshotEnd() == snapshot.endOffset()
@@ -201,7 +207,7 @@ final class LeaderRole {
             content.slice(content.position() + position, length)));
   }
 
-  private void heard(int replica, UUID directory, Step step) {
+  private void heard(int replica, UUID directory, QuorumStep step) {
     if (voters().contains(replica, directory)) {
       contact.fetched(replica, step.now());
     }
@@ -211,7 +217,7 @@ final class LeaderRole {
     contact.suspected(voter);
   }
 
-  void append(ByteBuffer batches, Step step) {
+  void append(ByteBuffer batches, QuorumStep step) {
     appends.append(batches, core.highWatermark(), step);
   }
 
@@ -220,7 +226,7 @@ final class LeaderRole {
   }
 
   /** Changes the voters. The new set is valid immediately, before it is committed (KIP-853). */
-  void changeVoters(long token, VoterChange change, Step step) {
+  void changeVoters(long token, VoterChange change, QuorumStep step) {
     Voters next = changes.next(token, change, step);
     if (next != null) {
       long offset = appends.endOffset();
@@ -235,32 +241,32 @@ final class LeaderRole {
    *
    * @return whether this leader was removed from the voters and has nothing left to do
    */
-  boolean isRemoved(Step step) {
+  boolean isRemoved(QuorumStep step) {
     changes.advanced(step);
     return changes.isCommitted() && !voters().contains(self);
   }
 
-  void persisted(LogEvent event, Step step) {
+  void persisted(LogEvent event, QuorumStep step) {
     if (event instanceof LeaderEpochStarted) {
       core.epochStarted();
       begin(step);
     }
     appends.flush(core.highWatermark(), step);
-    step.replicate(out -> core.advance(step.now(), out));
+    step.replicate(out -> core.advance(out));
   }
 
-  void timePassed(Step step) {
+  void timePassed(QuorumStep step) {
     if (step.now() >= beginAt) {
       begin(step);
     }
-    step.replicate(out -> core.answerParked(step.now(), out));
+    step.replicate(out -> core.answerDelayed(out));
   }
 
   /**
    * Sends BeginQuorumEpoch to voters that do not fetch, because they may not know this leader or
    * its address.
    */
-  private void begin(Step step) {
+  private void begin(QuorumStep step) {
     beginAt = step.now() + settings.electionTimeoutNanos() / 2;
     for (Voter voter : voters().without(self)) {
       if (contact.isSilent(voter.id(), step.now())) {
@@ -279,7 +285,7 @@ final class LeaderRole {
   /**
    * Resigns. The voter with the longest log should stand first, because it is most likely to win.
    */
-  void sendEnd(Step step) {
+  void sendEnd(QuorumStep step) {
     List<Voter> successors =
         voters().without(self).stream()
             .sorted(Comparator.comparingLong(this::flushed).reversed())
@@ -298,7 +304,7 @@ final class LeaderRole {
         : FollowerProgress.UNKNOWN;
   }
 
-  void end(Step step) {
+  void end(QuorumStep step) {
     step.replicate(out -> core.end(ErrorCode.NOT_LEADER_OR_FOLLOWER, out));
     changes.end(step);
     step.add(new QuorumEffect.LostLeadership(core.epoch()));

@@ -1,9 +1,6 @@
 package io.tidemark.quorum;
 
 import io.tidemark.log.LogEvent.Voter;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.CommitRule;
 import io.tidemark.replica.FollowerProgress;
 import java.util.Map;
@@ -27,14 +24,6 @@ public final class Majority implements CommitRule {
     this.epochStart = epochStart;
   }
 
-  /** Any node may follow the log, but only voters count for the majority. */
-  @Override
-  public ErrorCode admit(FetchRequest request) {
-    return request.partition().equals(PartitionId.METADATA)
-        ? ErrorCode.NONE
-        : ErrorCode.UNKNOWN_TOPIC_ID;
-  }
-
   @Override
   public long committed(long endOffset, Map<Integer, FollowerProgress> followers, long nowNanos) {
     long[] ends =
@@ -54,11 +43,5 @@ public final class Majority implements CommitRule {
     return progress != null && voter.directoryId().equals(progress.directoryId())
         ? progress.endOffset()
         : FollowerProgress.UNKNOWN;
-  }
-
-  /** Sends a new high watermark immediately, because the controller's answers wait for it. */
-  @Override
-  public long highWatermarkIntervalNanos(FetchRequest request) {
-    return 0;
   }
 }

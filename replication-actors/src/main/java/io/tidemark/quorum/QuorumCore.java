@@ -66,7 +66,7 @@ public final class QuorumCore {
     if (roles.state == QuorumState.STOPPED) {
       return List.of();
     }
-    Step step = new Step(nowNanos, entropy);
+    QuorumStep step = new QuorumStep(nowNanos, entropy);
     if (input instanceof QuorumInput.LogRecovered recovered) {
       roles.recovered(recovered.log(), step);
     } else if (input instanceof QuorumInput.LogPersisted persisted) {
@@ -84,7 +84,7 @@ public final class QuorumCore {
     return step.effects();
   }
 
-  private void hearWaiting(Step step) {
+  private void hearWaiting(QuorumStep step) {
     while (isListening() && !waiting.isEmpty()) {
       hear(waiting.poll(), step);
       if (roles.following != null && roles.following.broken() != null) {
@@ -104,7 +104,7 @@ public final class QuorumCore {
     return !roles.voteStore.isPending() && roles.state != QuorumState.STOPPED;
   }
 
-  private void hear(QuorumInput input, Step step) {
+  private void hear(QuorumInput input, QuorumStep step) {
     if (input instanceof QuorumInput.Asked ask) {
       asked(ask.token(), ask.request(), step);
     } else if (input instanceof QuorumInput.Answered answer) {
@@ -142,7 +142,7 @@ public final class QuorumCore {
     }
   }
 
-  private void voterChangeRequested(long token, VoterChange change, Step step) {
+  private void voterChangeRequested(long token, VoterChange change, QuorumStep step) {
     if (roles.leading == null) {
       step.add(
           new QuorumEffect.AnswerVoterChange(
@@ -155,7 +155,7 @@ public final class QuorumCore {
     roles.votersAreIn(log(), step);
   }
 
-  private void persisted(LogState log, Step step) {
+  private void persisted(LogState log, QuorumStep step) {
     roles.votersAreIn(log, step);
     LogEvent event = roles.voteStore.persisted(log, step);
     if (event != null && roles.leading != null) {
@@ -165,7 +165,7 @@ public final class QuorumCore {
     }
   }
 
-  private void asked(long token, ReplicaRequest<?> request, Step step) {
+  private void asked(long token, ReplicaRequest<?> request, QuorumStep step) {
     if (roles.leading != null) {
       roles.leading.asked(token, request, step);
       return;
@@ -177,7 +177,7 @@ public final class QuorumCore {
             error, new CurrentLeader(leaderId(), epoch()), "this member does not lead the quorum"));
   }
 
-  private void answered(long requestId, ReplicaResponse response, Step step) {
+  private void answered(long requestId, ReplicaResponse response, QuorumStep step) {
     if (response instanceof FetchResponse fetched) {
       fetchAnswered(requestId, fetched, step);
     } else if (response instanceof FetchSnapshotResponse piece) {
@@ -191,7 +191,7 @@ public final class QuorumCore {
     }
   }
 
-  private void fetchAnswered(long requestId, FetchResponse response, Step step) {
+  private void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
     if (roles.following != null
         && roles.following.awaitsFetch(requestId)
         && !moved(response.currentLeader(), step)) {
@@ -204,13 +204,14 @@ public final class QuorumCore {
    * elections cannot have reached that epoch, the answer is damaged, and this member asks again.
    * Otherwise a follower would wait forever for that epoch.
    */
-  private boolean moved(CurrentLeader current, Step step) {
+  private boolean moved(CurrentLeader current, QuorumStep step) {
     return current.leaderEpoch() > epoch()
         && (!roles.isReachable(current.leaderEpoch(), step)
             || elections.heard(current.leaderEpoch(), current.leaderId(), step));
   }
 
-  private void fetchSnapshotAnswered(long requestId, FetchSnapshotResponse response, Step step) {
+  private void fetchSnapshotAnswered(
+      long requestId, FetchSnapshotResponse response, QuorumStep step) {
     if (roles.following != null
         && roles.following.awaitsSnapshot(requestId)
         && !moved(response.currentLeader(), step)) {
@@ -231,7 +232,7 @@ public final class QuorumCore {
         : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  private void helloArrived(long token, HelloRequest request, Step step) {
+  private void helloArrived(long token, HelloRequest request, QuorumStep step) {
     addresses.saidBy(request.id(), request.directoryId(), request.address());
     boolean blank =
         me.bootstrap() == Bootstrap.TOGETHER
@@ -250,7 +251,7 @@ public final class QuorumCore {
                 epoch())));
   }
 
-  private void helloAnswered(HelloResponse response, Step step) {
+  private void helloAnswered(HelloResponse response, QuorumStep step) {
     if (!timeouts.helloAnswered()) {
       return;
     }
@@ -264,7 +265,7 @@ public final class QuorumCore {
   }
 
   /** Adds effects for changes that matter to the log's users. */
-  private void tell(Step step) {
+  private void tell(QuorumStep step) {
     if (roles.voteStore.isPending()) {
       return;
     }

@@ -74,7 +74,7 @@ class Roles {
   }
 
   /** Returns whether elections can have reached the epoch in a message; reports it if not. */
-  boolean isReachable(int named, Step step) {
+  boolean isReachable(int named, QuorumStep step) {
     boolean reachable = Epochs.isReachable(epoch(), named);
     if (!reachable && named != rejectedEpoch) {
       rejectedEpoch = named;
@@ -86,7 +86,7 @@ class Roles {
     return reachable;
   }
 
-  private static void warn(String message, Step step) {
+  private static void warn(String message, QuorumStep step) {
     step.replicate(out -> out.add(new ReplicaEffect.Report(true, message)));
   }
 
@@ -111,7 +111,7 @@ class Roles {
     return highWatermark;
   }
 
-  void recovered(LogState log, Step step) {
+  void recovered(LogState log, QuorumStep step) {
     voteStore.recovered(log);
     highWatermark = log.highWatermark();
     if (log.voters().isEmpty()) {
@@ -128,11 +128,11 @@ class Roles {
    * Updates the voters from the log. A voter set is valid while its record is in the log; on the
    * leader, from the append on.
    */
-  void votersAreIn(LogState log, Step step) {
+  void votersAreIn(LogState log, QuorumStep step) {
     votersAre(leading == null ? new Voters(log.voters()) : leading.voters(), step);
   }
 
-  private void votersAre(Voters newer, Step step) {
+  private void votersAre(Voters newer, QuorumStep step) {
     boolean hadLostVote = hasLostVote();
     voters = newer;
     if (hasLostVote() && !hadLostVote) {
@@ -151,14 +151,14 @@ class Roles {
     return voters.contains(me.self()) && !isVoter();
   }
 
-  void form(List<Voter> agreed, Step step) {
+  void form(List<Voter> agreed, QuorumStep step) {
     if (!agreed.isEmpty()) {
       voteStore.record(new VotersRecorded(agreed), step, this::resume);
     }
   }
 
   /** Continues with the recorded voters after a restart or after the quorum has formed. */
-  private void resume(Step step) {
+  private void resume(QuorumStep step) {
     LogState log = voteStore.writer().log();
     votersAre(new Voters(log.voters()), step);
     QuorumVote vote = voteStore.vote();
@@ -191,20 +191,20 @@ class Roles {
    * The election timeout T plus a random part up to T (Raft §5.2). A single voter has no
    * competitors, and an observer only asks for the leader.
    */
-  long electionDeadline(Step step) {
+  long electionDeadline(QuorumStep step) {
     long timeout = settings.electionTimeoutNanos();
     boolean alone = !mayBeElected() || (isVoter() && voters.list().size() == 1);
     return alone ? step.now() : step.now() + timeout + step.random(timeout);
   }
 
-  void unattached(QuorumVote vote, long standAt, Step step, Consumer<Step> then) {
+  void unattached(QuorumVote vote, long standAt, QuorumStep step, Consumer<QuorumStep> then) {
     become(UNATTACHED, step);
     deadline = standAt;
     voteStore.keep(vote, step, then);
   }
 
   /** Asks for pre-votes in the current epoch (KIP-996). */
-  void prospective(Step step) {
+  void prospective(QuorumStep step) {
     become(PROSPECTIVE, step);
     canvass(step);
     if (ballot.isWon()) {
@@ -214,7 +214,7 @@ class Roles {
     }
   }
 
-  void candidate(Step step) {
+  void candidate(QuorumStep step) {
     become(CANDIDATE, step);
     QuorumVote own = new QuorumVote(epoch() + 1, NOBODY, me.self(), me.directoryId());
     voteStore.keep(
@@ -230,7 +230,7 @@ class Roles {
         });
   }
 
-  private void canvass(Step step) {
+  private void canvass(QuorumStep step) {
     ballot = new Ballot(voters);
     if (isVoter()) {
       ballot.grant(me.self());
@@ -238,7 +238,7 @@ class Roles {
     deadline = electionDeadline(step);
   }
 
-  private void requestVotes(boolean preVote, Step step) {
+  private void requestVotes(boolean preVote, QuorumStep step) {
     LogState log = voteStore.writer().log();
     for (Voter voter : voters.without(me.self())) {
       VoteRequest request =
@@ -255,7 +255,7 @@ class Roles {
     }
   }
 
-  void lead(Step step) {
+  void lead(QuorumStep step) {
     become(LEADER, step);
     voteStore.keep(
         new QuorumVote(epoch(), me.self(), me.self(), me.directoryId()),
@@ -291,7 +291,7 @@ class Roles {
   }
 
   /** Follows a leader. If the epoch is the same, this member keeps its vote. */
-  void follow(int epoch, int leader, Step step) {
+  void follow(int epoch, int leader, QuorumStep step) {
     become(FOLLOWER, step);
     QuorumVote vote = epoch == epoch() ? voteStore.vote() : inEpoch(epoch);
     voteStore.keep(
@@ -307,18 +307,18 @@ class Roles {
         });
   }
 
-  void resign(Step step) {
+  void resign(QuorumStep step) {
     leading.sendEnd(step);
     become(RESIGNED, step);
     deadline = electionDeadline(step);
   }
 
   /** Leaves the election to the other members, because this one is about to stop. */
-  void standDown(Step step) {
+  void standDown(QuorumStep step) {
     unattached(voteStore.vote(), electionDeadline(step), step, then -> {});
   }
 
-  void stop(Step step) {
+  void stop(QuorumStep step) {
     become(STOPPED, step);
     voteStore.abandon();
   }
@@ -327,7 +327,7 @@ class Roles {
    * Starts the next epoch, because it is unknown what this member promised in the epoch that it
    * led.
    */
-  void afterResigning(Step step) {
+  void afterResigning(QuorumStep step) {
     if (epoch() == Integer.MAX_VALUE) {
       deadline = Long.MAX_VALUE;
       return;
@@ -335,7 +335,7 @@ class Roles {
     unattached(inEpoch(epoch() + 1), electionDeadline(step), step, then -> {});
   }
 
-  private void become(QuorumState next, Step step) {
+  private void become(QuorumState next, QuorumStep step) {
     state = state.to(next);
     highWatermark = highWatermark();
     if (leading != null) {

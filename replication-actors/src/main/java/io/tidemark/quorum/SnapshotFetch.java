@@ -41,7 +41,7 @@ final class SnapshotFetch {
     this.requestId = firstRequestId;
   }
 
-  void ask(Step step) {
+  void ask(QuorumStep step) {
     requestId++;
     deadline = step.now() + settings.requestTimeoutNanos();
     FetchSnapshotRequest request =
@@ -61,7 +61,7 @@ final class SnapshotFetch {
   }
 
   /** Returns the complete snapshot, or null if parts are missing. */
-  LogSnapshot answered(FetchSnapshotResponse response, Step step) {
+  LogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
     boolean isGone =
         response.error() == ErrorCode.SNAPSHOT_NOT_FOUND
             || response.error() == ErrorCode.POSITION_OUT_OF_RANGE;
@@ -92,7 +92,7 @@ final class SnapshotFetch {
     received = ByteBuffer.allocate(0);
   }
 
-  private void pause(Step step) {
+  private void pause(QuorumStep step) {
     requestId++;
     deadline = step.now() + settings.retryBackoffNanos();
   }
@@ -143,7 +143,7 @@ final class SnapshotFetch {
   }
 
   /** Repeats a request without an answer, from the current position. */
-  void timePassed(Step step) {
+  void timePassed(QuorumStep step) {
     if (step.now() >= deadline) {
       ask(step);
     }

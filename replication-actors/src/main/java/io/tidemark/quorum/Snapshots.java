@@ -26,7 +26,7 @@ final class Snapshots {
   }
 
   /** Call this after the log's recovery and after each change. */
-  void askWhenDue(Step step) {
+  void askWhenDue(QuorumStep step) {
     LogWriter writer = roles.voteStore.writer();
     LogState log = writer.log();
     if (dueBytes < 0) {
@@ -51,7 +51,7 @@ final class Snapshots {
    * members that are a little behind need no snapshot. If the snapshot cannot be stored now, it is
    * dropped, and the next one replaces it.
    */
-  void made(QuorumInput.SnapshotMade made, Step step) {
+  void made(QuorumInput.SnapshotMade made, QuorumStep step) {
     LogWriter writer = roles.voteStore.writer();
     LogState log = writer.log();
     long end = made.endOffset();

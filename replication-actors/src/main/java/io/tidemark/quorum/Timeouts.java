@@ -25,7 +25,7 @@ final class Timeouts {
   }
 
   /** This member is about to stop: it hands over the leadership and does not stand again. */
-  void retire(Step step) {
+  void retire(QuorumStep step) {
     retiring = true;
     if (roles.leading != null) {
       roles.resign(step);
@@ -33,13 +33,13 @@ final class Timeouts {
   }
 
   /** Waits long enough for every other voter to report an existing quorum. */
-  void createQuorum(Step step) {
+  void createQuorum(QuorumStep step) {
     if (roles.bootstrap != null && me.bootstrap() == Bootstrap.MANUAL && me.isAmongFirstVoters()) {
       roles.bootstrap.formAloneAt(step.now() + 2 * settings.helloIntervalNanos());
     }
   }
 
-  void timePassed(Step step) {
+  void timePassed(QuorumStep step) {
     if (roles.leaderId() != Roles.NOBODY) {
       stallReporter.ends();
     }
@@ -55,7 +55,7 @@ final class Timeouts {
     }
   }
 
-  private void due(Step step) {
+  private void due(QuorumStep step) {
     switch (roles.state) {
       case FORMING -> {
         stallReporter.formingLasts(roles.bootstrap, step);
@@ -89,7 +89,7 @@ final class Timeouts {
     }
   }
 
-  private void leaderTime(Step step) {
+  private void leaderTime(QuorumStep step) {
     roles.leading.timePassed(step);
     if (roles.leading.hasLostMajority(step.now())) {
       roles.resign(step);
@@ -99,7 +99,7 @@ final class Timeouts {
   /**
    * A member that cannot be elected looks for the new leader, and also keeps trying the known one.
    */
-  private void followerTime(Step step) {
+  private void followerTime(QuorumStep step) {
     boolean doubts = roles.following.doubtsLeader(step.now());
     if (doubts && mayStand()) {
       roles.prospective(step);
@@ -117,7 +117,7 @@ final class Timeouts {
   }
 
   /** Asks all members again each time, because their answers may have changed. */
-  void sayHello(boolean blank, Step step) {
+  void sayHello(boolean blank, QuorumStep step) {
     HelloRequest hello = roles.hello(blank);
     Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());
     roles.voters.list().stream().map(Voter::address).forEach(addresses::add);

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 final class VoteStore {
   private LogWriter writer;
   private QuorumVote vote = QuorumVote.NONE;
-  private Consumer<Step> continuation;
+  private Consumer<QuorumStep> continuation;
 
   void recovered(LogState log) {
     writer = new LogWriter(log);
@@ -38,7 +38,7 @@ final class VoteStore {
   }
 
   /** Runs {@code then} when {@code next} is durable, or immediately if it already is. */
-  void keep(QuorumVote next, Step step, Consumer<Step> then) {
+  void keep(QuorumVote next, QuorumStep step, Consumer<QuorumStep> then) {
     if (next.equals(vote)) {
       whenQuiet(step, then);
     } else {
@@ -60,12 +60,12 @@ final class VoteStore {
   }
 
   /** Writes the event, and runs {@code then} when it is durable. */
-  void record(LogEvent event, Step step, Consumer<Step> then) {
+  void record(LogEvent event, QuorumStep step, Consumer<QuorumStep> then) {
     step.replicate(out -> writer.write(event, out));
     whenQuiet(step, then);
   }
 
-  private void whenQuiet(Step step, Consumer<Step> then) {
+  private void whenQuiet(QuorumStep step, Consumer<QuorumStep> then) {
     if (writer.isBusy()) {
       continuation = then;
     } else {
@@ -76,14 +76,14 @@ final class VoteStore {
   /**
    * Returns the event if it belongs to the current role; null if the next role is waiting for it.
    */
-  LogEvent persisted(LogState log, Step step) {
+  LogEvent persisted(LogState log, QuorumStep step) {
     LogEvent[] written = new LogEvent[1];
     step.replicate(out -> written[0] = writer.persisted(log, out));
     if (continuation == null) {
       return written[0];
     }
     if (!writer.isBusy()) {
-      Consumer<Step> then = continuation;
+      Consumer<QuorumStep> then = continuation;
       continuation = null;
       then.accept(step);
     }

@@ -52,7 +52,7 @@ final class VoterChanges {
    * Returns the new voters if the change is allowed now. Otherwise answers the request and returns
    * null.
    */
-  Voters next(long asker, VoterChange change, Step step) {
+  Voters next(long asker, VoterChange change, QuorumStep step) {
     List<Voter> next = new ArrayList<>(voters.list());
     Refusal refusal;
     if (core.highWatermark() <= core.epochStart() || !isCommitted()) {
@@ -153,14 +153,14 @@ final class VoterChanges {
     token = asker;
   }
 
-  void advanced(Step step) {
+  void advanced(QuorumStep step) {
     if (token >= 0 && isCommitted()) {
       answer(token, Refusal.NONE, step);
       token = -1;
     }
   }
 
-  void end(Step step) {
+  void end(QuorumStep step) {
     if (token >= 0) {
       answer(
           token,
@@ -171,7 +171,7 @@ final class VoterChanges {
     }
   }
 
-  private static void answer(long asker, Refusal refusal, Step step) {
+  private static void answer(long asker, Refusal refusal, QuorumStep step) {
     step.add(new QuorumEffect.AnswerVoterChange(asker, refusal.error(), refusal.message()));
   }
 }

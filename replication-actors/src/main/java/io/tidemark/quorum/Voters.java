@@ -25,7 +25,7 @@ record Voters(List<Voter> list) {
    * A time within {@code range} at which this member acts. It differs between members, because two
    * simultaneous candidates would split the votes (Raft §9.3).
    */
-  long turnOf(int self, long range, Step step) {
+  long turnOf(int self, long range, QuorumStep step) {
     long slot = range / Math.max(1, list.size());
     int rank = 0;
     while (rank < list.size() && list.get(rank).id() != self) {

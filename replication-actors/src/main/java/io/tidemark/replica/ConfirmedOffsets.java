@@ -5,7 +5,6 @@ import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
-import io.tidemark.replica.ReplicaEffect.Answer;
 import io.tidemark.replica.ReplicaEffect.ForgetPeer;
 import io.tidemark.replica.ReplicaEffect.Send;
 import java.util.ArrayList;
@@ -56,31 +55,31 @@ final class ConfirmedOffsets {
     this.requestId = firstRequestId;
   }
 
-  void list(long token, ListOffsetsRequest request, long now, List<ReplicaEffect> out) {
+  void list(long token, ListOffsetsRequest request, Step step) {
     if (waiting.size() >= MAX_WAITING) {
-      fail(new Waiting(token, request), ErrorCode.REQUEST_TIMED_OUT, out);
+      fail(new Waiting(token, request), ErrorCode.REQUEST_TIMED_OUT, step);
       return;
     }
     waiting.add(new Waiting(token, request));
-    next(now, out);
+    next(step);
   }
 
-  private void next(long now, List<ReplicaEffect> out) {
+  private void next(Step step) {
     if (covered > 0 || waiting.isEmpty()) {
       return;
     }
     covered = waiting.size();
     isr.electable().forEach(replica -> questions.put(++requestId, replica));
-    giveUpAt = now + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
-    ask(now, out);
-    settle(now, out);
+    giveUpAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    ask(step);
+    settle(step);
   }
 
-  private void ask(long now, List<ReplicaEffect> out) {
-    askAgainAt = now + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS / 4;
+  private void ask(Step step) {
+    askAgainAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS / 4;
     OffsetsForLeaderEpochRequest question =
         new OffsetsForLeaderEpochRequest(isr.view().partition(), leader.epoch(), leader.epoch());
-    questions.forEach((id, replica) -> out.add(new Send(id, replica, question)));
+    questions.forEach((id, replica) -> step.add(new Send(id, replica, question)));
   }
 
   /**
@@ -88,23 +87,22 @@ final class ConfirmedOffsets {
    * replica with a newer epoch answers that this epoch is fenced. In all other cases the question
    * is repeated: the replica may have just started, and may have been the leader since.
    */
-  void answered(
-      long id, OffsetsForLeaderEpochResponse response, long now, List<ReplicaEffect> out) {
+  void answered(long id, OffsetsForLeaderEpochResponse response, Step step) {
     if (!questions.containsKey(id)) {
       return;
     }
     if (response.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
       questions.remove(id);
-      settle(now, out);
+      settle(step);
     } else if (response.error() == ErrorCode.FENCED_LEADER_EPOCH) {
-      end(ErrorCode.NOT_LEADER_OR_FOLLOWER, out);
+      end(ErrorCode.NOT_LEADER_OR_FOLLOWER, step);
     }
   }
 
-  private void settle(long now, List<ReplicaEffect> out) {
+  private void settle(Step step) {
     if (covered > 0 && questions.isEmpty()) {
-      takeCovered().forEach(each -> leader.listOffsets(each.token(), each.request(), out));
-      next(now, out);
+      takeCovered().forEach(each -> leader.listOffsets(each.token(), each.request(), step));
+      next(step);
     }
   }
 
@@ -118,18 +116,18 @@ final class ConfirmedOffsets {
   }
 
   /** A replica that can no longer lead, by a decision of this epoch, need not confirm. */
-  void membersChanged(long now, List<ReplicaEffect> out) {
+  void membersChanged(Step step) {
     questions.values().retainAll(isr.electable());
-    settle(now, out);
+    settle(step);
   }
 
-  void timePassed(long now, List<ReplicaEffect> out) {
-    if (covered > 0 && now >= giveUpAt) {
-      takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, out));
-      next(now, out);
-    } else if (covered > 0 && now >= askAgainAt) {
-      questions.values().forEach(replica -> out.add(new ForgetPeer(replica)));
-      ask(now, out);
+  void timePassed(Step step) {
+    if (covered > 0 && step.now() >= giveUpAt) {
+      takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
+      next(step);
+    } else if (covered > 0 && step.now() >= askAgainAt) {
+      questions.values().forEach(replica -> step.add(new ForgetPeer(replica)));
+      ask(step);
     }
   }
 
@@ -142,14 +140,14 @@ final class ConfirmedOffsets {
     return requestId + 1;
   }
 
-  void end(ErrorCode error, List<ReplicaEffect> out) {
-    waiting.forEach(each -> fail(each, error, out));
+  void end(ErrorCode error, Step step) {
+    waiting.forEach(each -> fail(each, error, step));
     waiting.clear();
     questions.clear();
     covered = 0;
   }
 
-  private void fail(Waiting each, ErrorCode error, List<ReplicaEffect> out) {
-    out.add(new Answer(each.token(), ListOffsetsResponse.failed(error, leader.currentLeader())));
+  private void fail(Waiting each, ErrorCode error, Step step) {
+    step.answer(each.token(), ListOffsetsResponse.failed(error, leader.currentLeader()));
   }
 }

@@ -16,62 +16,63 @@ final class DelayedFetches {
   static final int MAX_READERS = 1_000;
 
   /**
-   * @param bytesWhenParked total bytes that the log had received when the fetch began to wait
+   * @param bytesAtStart total bytes that the log had received when the fetch began to wait
    */
-  record Parked(long token, FetchRequest request, long deadlineNanos, long bytesWhenParked) {}
+  record DelayedFetch(long token, FetchRequest request, long deadlineNanos, long bytesAtStart) {}
 
-  private final Map<Integer, Parked> replicas = new LinkedHashMap<>();
-  private final Map<Long, Parked> readers = new LinkedHashMap<>();
+  private final Map<Integer, DelayedFetch> replicas = new LinkedHashMap<>();
+  private final Map<Long, DelayedFetch> readers = new LinkedHashMap<>();
 
   /** Returns false when there is no space. */
-  boolean park(Parked parked) {
-    if (parked.request().isFromReplica()) {
-      replicas.put(parked.request().replicaId(), parked);
+  boolean add(DelayedFetch delayed) {
+    if (delayed.request().isFromReplica()) {
+      replicas.put(delayed.request().replicaId(), delayed);
       return true;
     }
     if (readers.size() >= MAX_READERS) {
       return false;
     }
-    readers.put(parked.token(), parked);
+    readers.put(delayed.token(), delayed);
     return true;
   }
 
   /**
    * Removes and returns the older fetch of a replica that sends a new one; null when there is none.
    */
-  Parked takeOlder(int replicaId) {
+  DelayedFetch takeOlder(int replicaId) {
     return replicas.remove(replicaId);
   }
 
   /** Removes and returns the fetches that are ready. */
-  List<Parked> take(Predicate<Parked> ready) {
-    List<Parked> taken = new ArrayList<>();
+  List<DelayedFetch> take(Predicate<DelayedFetch> ready) {
+    List<DelayedFetch> taken = new ArrayList<>();
     drain(replicas.values().iterator(), ready, taken);
     drain(readers.values().iterator(), ready, taken);
     return taken;
   }
 
-  private static void drain(Iterator<Parked> all, Predicate<Parked> ready, List<Parked> taken) {
+  private static void drain(
+      Iterator<DelayedFetch> all, Predicate<DelayedFetch> ready, List<DelayedFetch> taken) {
     while (all.hasNext()) {
-      Parked parked = all.next();
-      if (ready.test(parked)) {
+      DelayedFetch delayed = all.next();
+      if (ready.test(delayed)) {
         all.remove();
-        taken.add(parked);
+        taken.add(delayed);
       }
     }
   }
 
-  Iterable<Parked> ofReplicas() {
+  Iterable<DelayedFetch> ofReplicas() {
     return replicas.values();
   }
 
   long nextDeadline() {
     long next = Long.MAX_VALUE;
-    for (Parked parked : replicas.values()) {
-      next = Math.min(next, parked.deadlineNanos());
+    for (DelayedFetch delayed : replicas.values()) {
+      next = Math.min(next, delayed.deadlineNanos());
     }
-    for (Parked parked : readers.values()) {
-      next = Math.min(next, parked.deadlineNanos());
+    for (DelayedFetch delayed : readers.values()) {
+      next = Math.min(next, delayed.deadlineNanos());
     }
     return next;
   }

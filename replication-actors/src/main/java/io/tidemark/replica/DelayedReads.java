@@ -4,55 +4,50 @@ import io.tidemark.log.LogState;
 import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
-import io.tidemark.replica.DelayedFetches.Parked;
+import io.tidemark.replica.DelayedFetches.DelayedFetch;
 import io.tidemark.replica.ReplicaEffect.Answer;
 import io.tidemark.replica.ReplicaEffect.ReadAndAnswer;
-import java.util.List;
 
 /**
  * Readers of a follower. They get records up to the high watermark that the follower knows, and
  * wait for more (KIP-392).
  */
 final class DelayedReads {
-  private final DelayedFetches parked = new DelayedFetches();
+  private final DelayedFetches delayed = new DelayedFetches();
 
-  void fetch(
-      long token,
-      FetchRequest request,
-      FetchResponse head,
-      long highWatermark,
-      LogState log,
-      long now,
-      List<ReplicaEffect> out) {
+  void fetch(long token, FetchRequest request, FetchResponse head, LogState log, Step step) {
+
     long offset = request.fetchOffset();
     if (offset < log.startOffset() || offset > log.endOffset()) {
-      out.add(new Answer(token, outOfRange(head)));
+      step.answer(token, outOfRange(head));
       return;
     }
-    long deadline = now + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
-    Parked fetch = new Parked(token, request, deadline, log.bytes());
-    if (offset < highWatermark || request.maxWaitMs() <= 0 || !parked.park(fetch)) {
-      answer(fetch, head, highWatermark, log, out);
+    long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
+    DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
+    if (offset < head.highWatermark() || request.maxWaitMs() <= 0 || !delayed.add(fetch)) {
+      answer(fetch, head, log, step);
     }
   }
 
-  void answer(
-      FetchResponse head, long highWatermark, LogState log, long now, List<ReplicaEffect> out) {
-    for (Parked fetch :
-        parked.take(p -> p.request().fetchOffset() < highWatermark || p.deadlineNanos() <= now)) {
-      answer(fetch, head, highWatermark, log, out);
+  void answer(FetchResponse head, LogState log, Step step) {
+    for (DelayedFetch fetch :
+        delayed.take(
+            p ->
+                p.request().fetchOffset() < head.highWatermark()
+                    || p.deadlineNanos() <= step.now())) {
+      answer(fetch, head, log, step);
     }
   }
 
-  private static void answer(
-      Parked fetch, FetchResponse head, long limit, LogState log, List<ReplicaEffect> out) {
+  private static void answer(DelayedFetch fetch, FetchResponse head, LogState log, Step step) {
     FetchRequest request = fetch.request();
+    long limit = head.highWatermark();
     if (request.fetchOffset() < log.startOffset()) {
       // The records were deleted while the reader waited.
-      out.add(new Answer(fetch.token(), outOfRange(head)));
+      step.answer(fetch.token(), outOfRange(head));
       return;
     }
-    out.add(
+    step.add(
         request.fetchOffset() < limit
             ? new ReadAndAnswer(
                 fetch.token(), head, request.fetchOffset(), limit, request.maxBytes(), log, false)
@@ -65,11 +60,11 @@ final class DelayedReads {
         ErrorCode.OFFSET_OUT_OF_RANGE, leader.leaderId(), leader.leaderEpoch());
   }
 
-  void end(FetchResponse failed, List<ReplicaEffect> out) {
-    parked.take(p -> true).forEach(p -> out.add(new Answer(p.token(), failed)));
+  void end(FetchResponse failed, Step step) {
+    delayed.take(p -> true).forEach(p -> step.answer(p.token(), failed));
   }
 
   long nextDeadline() {
-    return parked.nextDeadline();
+    return delayed.nextDeadline();
   }
 }

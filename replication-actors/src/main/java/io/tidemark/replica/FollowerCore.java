@@ -108,9 +108,9 @@ public final class FollowerCore {
     readersStayUntil = now + READERS_STAY_NANOS;
   }
 
-  public void start(long now, List<ReplicaEffect> out) {
-    readersStayUntil = now;
-    fetch(now, out);
+  public void start(Step step) {
+    readersStayUntil = step.now();
+    fetch(step);
   }
 
   /** Sets whether this replica is in sync. An in-sync replica is not throttled. */
@@ -161,61 +161,60 @@ public final class FollowerCore {
     return isAnswerTo(answeredId) || (answeredId == requestId && fetchingAhead);
   }
 
-  public void fetchAnswered(
-      long answeredId, FetchResponse response, long now, List<ReplicaEffect> out) {
+  public void fetchAnswered(long answeredId, FetchResponse response, Step step) {
     if (answeredId == requestId && phase == Phase.FETCHING) {
-      answered(response, now, out);
+      answered(response, step);
     } else if (answeredId == requestId && phase == Phase.WRITING && fetchingAhead) {
       fetchedAhead = response;
     }
   }
 
-  private void answered(FetchResponse response, long now, List<ReplicaEffect> out) {
+  private void answered(FetchResponse response, Step step) {
     switch (response.error()) {
       case NONE -> {
         if (response.logStartOffset() > response.highWatermark()) {
           // No leader's log can start there, and following it would delete this log.
-          refuse("a log start offset above the high watermark", now, out);
+          refuse("a log start offset above the high watermark", step);
           return;
         }
         FetchResponse.Diverging diverging = response.diverging();
         if (diverging != null) {
-          truncate(diverging.epoch(), diverging.endOffset(), response.logStartOffset(), out);
+          truncate(diverging.epoch(), diverging.endOffset(), response.logStartOffset(), step);
         } else {
-          take(response, now, out);
+          take(response, step);
         }
       }
       case FENCED_LEADER_EPOCH -> fenced();
       case OFFSET_OUT_OF_RANGE -> {
         phase = Phase.ASKING;
         requestId++;
-        deadline = now + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+        deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
         int epoch = Math.max(0, writer.log().lastEpoch());
-        out.add(
+        step.add(
             new Send(
                 requestId,
                 who.leader(),
                 new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch)));
       }
-      default -> backOff(now);
+      default -> backOff(step.now());
     }
   }
 
   /** Appends the fetched batches. Other work can continue while the valid batches are written. */
-  private void take(FetchResponse response, long now, List<ReplicaEffect> out) {
+  private void take(FetchResponse response, Step step) {
     leaderHighWatermark = response.highWatermark();
     leaderStart = response.logStartOffset();
     if (catchUp != null) {
-      catchUp.received(response.records().remaining(), now);
+      catchUp.received(response.records().remaining(), step.now());
     }
-    if (advanceStart(out)) {
+    if (advanceStart(step)) {
       return;
     }
     Truncation.Checked checked =
         Truncation.check(writer.log(), response.records(), who.leaderEpoch());
     if (checked.problem() != null) {
       badBatches++;
-      out.add(
+      step.add(
           new Report(
               true,
               "rejected records from broker %d in epoch %d: %s"
@@ -223,19 +222,19 @@ public final class FollowerCore {
     }
     if (checked.good().hasRemaining()) {
       waitMs = settings.fetchMaxWaitMs();
-      write(new BatchesAppended(checked.good().slice(), knownCommitted(checked)), out);
+      write(new BatchesAppended(checked.good().slice(), knownCommitted(checked)), step);
       if (checked.problem() == null) {
-        fetchAhead(now, out);
+        fetchAhead(step);
       }
     } else if (checked.problem() != null) {
-      backOff(now);
+      backOff(step.now());
     } else {
       // A lagging replica gets no records only while the leader throttles it.
       boolean isBehind = missing(writer.log()) > 0;
       boolean news = fetchingAhead || isBehind || clamp(leaderHighWatermark) != highWatermark;
       highWatermark = clamp(leaderHighWatermark);
       waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
-      fetch(now, out);
+      fetch(step);
     }
   }
 
@@ -250,13 +249,13 @@ public final class FollowerCore {
    * records, which can no longer be compared. The leader's next batches may also begin before this
    * log's end.
    */
-  private boolean advanceStart(List<ReplicaEffect> out) {
+  private boolean advanceStart(Step step) {
     long start = Math.min(leaderStart, writer.log().endOffset());
     if (start <= writer.log().startOffset()) {
       return false;
     }
     waitMs = settings.fetchMaxWaitMs();
-    write(new LogEvent.LogStartAdvanced(start), out);
+    write(new LogEvent.LogStartAdvanced(start), step);
     return true;
   }
 
@@ -267,27 +266,27 @@ public final class FollowerCore {
    * @param epoch the highest epoch that both logs may have in common
    * @param endOffset end of that epoch in the leader's log
    */
-  private void truncate(int epoch, long endOffset, long startOfLeader, List<ReplicaEffect> out) {
+  private void truncate(int epoch, long endOffset, long startOfLeader, Step step) {
     LogState log = writer.log();
     boolean endsBefore = endOffset < log.startOffset();
     if (endsBefore || (endOffset <= startOfLeader && log.startOffset() < startOfLeader)) {
       // The leader has none of this log's records, but has other records before this log's
       // start.
-      restart(startOfLeader, out);
+      restart(startOfLeader, step);
       return;
     }
     leaderHighWatermark = highWatermark;
     long end = Truncation.cutAt(log, highWatermark, epoch, endOffset);
-    reportCut(log, end, out);
-    write(new LogTruncated(end), out);
+    reportCut(log, end, step);
+    write(new LogTruncated(end), step);
   }
 
-  private void reportCut(LogState log, long end, List<ReplicaEffect> out) {
+  private void reportCut(LogState log, long end, Step step) {
     if (end == log.endOffset()) {
       return;
     }
     long lost = Math.max(0, highWatermark - end);
-    out.add(
+    step.add(
         new Report(
             lost > 0,
             "truncating the log from offset %d to %d to follow broker %d in epoch %d%s"
@@ -300,7 +299,7 @@ public final class FollowerCore {
   }
 
   public void offsetsForLeaderEpochAnswered(
-      long answeredId, OffsetsForLeaderEpochResponse response, long now, List<ReplicaEffect> out) {
+      long answeredId, OffsetsForLeaderEpochResponse response, Step step) {
     if (answeredId != requestId || phase != Phase.ASKING) {
       return;
     }
@@ -308,66 +307,66 @@ public final class FollowerCore {
     if (response.error() == ErrorCode.FENCED_LEADER_EPOCH) {
       fenced();
     } else if (response.error() != ErrorCode.NONE) {
-      backOff(now);
+      backOff(step.now());
     } else if (response.logStartOffset() > response.logEndOffset()) {
-      refuse("a log start offset above the log end offset", now, out);
+      refuse("a log start offset above the log end offset", step);
     } else if (response.logEndOffset() < log.startOffset()
         || (log.epochs().isEmpty() && log.startOffset() != response.logStartOffset())) {
-      restart(response.logStartOffset(), out);
+      restart(response.logStartOffset(), step);
     } else if (response.logEndOffset() < log.endOffset() && response.endOffset() >= 0) {
       // The end of an epoch is always the end of a batch. The leader's log end may be inside a
       // batch of this log.
-      truncate(response.epoch(), response.endOffset(), response.logStartOffset(), out);
+      truncate(response.epoch(), response.endOffset(), response.logStartOffset(), step);
     } else if (response.logStartOffset() > log.endOffset()) {
-      restart(response.logStartOffset(), out);
+      restart(response.logStartOffset(), step);
     } else if (response.endOffset() < 0 && !log.epochs().isEmpty()) {
       // The leader never had this log's last epoch, so it has none of these records.
       leaderHighWatermark = highWatermark;
       List<LeaderEpochs.Entry> epochs = log.epochs().entries();
       long end = Math.max(log.startOffset(), epochs.get(epochs.size() - 1).startOffset());
-      reportCut(log, end, out);
-      write(new LogTruncated(end), out);
+      reportCut(log, end, step);
+      write(new LogTruncated(end), step);
     } else {
-      backOff(now);
+      backOff(step.now());
     }
   }
 
-  private void refuse(String what, long now, List<ReplicaEffect> out) {
-    out.add(
+  private void refuse(String what, Step step) {
+    step.add(
         new Report(
             true,
             "ignored an invalid answer from broker %d in epoch %d: %s; asking again"
                 .formatted(who.leader(), who.leaderEpoch(), what)));
-    backOff(now);
+    backOff(step.now());
   }
 
   /** The two logs have no offset in common, so this log starts again at the leader's. */
-  private void restart(long offset, List<ReplicaEffect> out) {
+  private void restart(long offset, Step step) {
     leaderHighWatermark = offset;
     LogState log = writer.log();
-    out.add(
+    step.add(
         new Report(
             true,
             "restarting the log at offset %d to follow broker %d, which has none of the records in this log [%d, %d)"
                 .formatted(offset, who.leader(), log.startOffset(), log.endOffset())));
-    write(new LogRestarted(offset), out);
+    write(new LogRestarted(offset), step);
   }
 
-  private void write(LogEvent event, List<ReplicaEffect> out) {
+  private void write(LogEvent event, Step step) {
     phase = Phase.WRITING;
     fetchingAhead = false;
     deadline = Long.MAX_VALUE;
-    writer.write(event, out);
+    writer.write(event, step);
   }
 
   /** The append is durable. It counts from now on, and the next fetch acknowledges it. */
-  public void persisted(long now, List<ReplicaEffect> out) {
+  public void persisted(Step step) {
     highWatermark = clamp(leaderHighWatermark);
     if (phase != Phase.WRITING || writer.isBusy()) {
       return;
     }
     if (!fetchingAhead) {
-      fetch(now, out);
+      fetch(step);
       return;
     }
     phase = Phase.FETCHING;
@@ -375,7 +374,7 @@ public final class FollowerCore {
     FetchResponse response = fetchedAhead;
     fetchedAhead = null;
     if (response != null) {
-      answered(response, now, out);
+      answered(response, step);
     }
   }
 
@@ -385,13 +384,13 @@ public final class FollowerCore {
    * fetch that all its records are durable. Lagging replicas get an immediate answer, because the
    * leader has the records already.
    */
-  private void fetchAhead(long now, List<ReplicaEffect> out) {
+  private void fetchAhead(Step step) {
     LogState withInFlight = writer.withInFlight();
     if (withInFlight != writer.log()
         && missing(withInFlight) > 0
-        && mayFetchAt(withInFlight, now) <= now) {
+        && mayFetchAt(withInFlight, step.now()) <= step.now()) {
       fetchingAhead = true;
-      aheadDeadline = send(withInFlight, 0, now, out);
+      aheadDeadline = send(withInFlight, 0, step);
     }
   }
 
@@ -400,15 +399,15 @@ public final class FollowerCore {
   }
 
   /** Abandons a request without an answer, and ends pauses. */
-  public void timePassed(long now, List<ReplicaEffect> out) {
-    if (now < deadline) {
+  public void timePassed(Step step) {
+    if (step.now() < deadline) {
       return;
     }
     if (phase == Phase.FETCHING || phase == Phase.ASKING) {
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
-    fetch(now, out);
+    fetch(step);
   }
 
   public long nextDeadline() {
@@ -427,16 +426,16 @@ public final class FollowerCore {
     deadline = now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS;
   }
 
-  private void fetch(long now, List<ReplicaEffect> out) {
+  private void fetch(Step step) {
     fetchingAhead = false;
-    long opensAt = mayFetchAt(writer.log(), now);
-    if (opensAt > now) {
+    long opensAt = mayFetchAt(writer.log(), step.now());
+    if (opensAt > step.now()) {
       phase = Phase.BACKING_OFF;
       deadline = opensAt;
       return;
     }
     phase = Phase.FETCHING;
-    deadline = send(writer.log(), asksOnlyHowFar() ? 0 : waitMs, now, out);
+    deadline = send(writer.log(), asksOnlyHowFar() ? 0 : waitMs, step);
   }
 
   private long mayFetchAt(LogState withInFlight, long now) {
@@ -453,9 +452,9 @@ public final class FollowerCore {
   }
 
   /** Returns the time at which the request counts as lost. */
-  private long send(LogState withInFlight, int maxWaitMs, long now, List<ReplicaEffect> out) {
+  private long send(LogState withInFlight, int maxWaitMs, Step step) {
     requestId++;
-    out.add(
+    step.add(
         new Send(
             requestId,
             who.leader(),
@@ -464,7 +463,7 @@ public final class FollowerCore {
                 who.brokerEpoch(),
                 who.directoryId(),
                 maxWaitMs,
-                readersStayUntil - now > 0 ? 0 : settings.fetchMinBytes(),
+                readersStayUntil - step.now() > 0 ? 0 : settings.fetchMinBytes(),
                 who.partition(),
                 who.leaderEpoch(),
                 withInFlight.endOffset(),
@@ -474,6 +473,6 @@ public final class FollowerCore {
                 asksOnlyHowFar() ? 0 : settings.fetchMaxBytes(),
                 highWatermark,
                 "")));
-    return now + (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
+    return step.now() + (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
   }
 }

@@ -19,8 +19,8 @@ public final class FollowerProgress {
   private boolean everCaughtUp;
   private long lastFetchNanos;
   private long leaderEndAtLastFetch = Long.MAX_VALUE;
-  private long lastToldNanos;
-  private boolean told;
+  private long lastUpdateNanos;
+  private boolean everUpdated;
 
   /** At the start of an epoch, members of the ISR count as caught up, and others do not. */
   static FollowerProgress at(long nowNanos, boolean inSync) {
@@ -110,12 +110,12 @@ public final class FollowerProgress {
   }
 
   /** When the next answer with only a newer high watermark may be sent. */
-  long mayTellAt(long intervalNanos, long nowNanos) {
-    return told ? lastToldNanos + intervalNanos : nowNanos;
+  long nextHighWatermarkUpdate(long intervalNanos, long nowNanos) {
+    return everUpdated ? lastUpdateNanos + intervalNanos : nowNanos;
   }
 
-  void told(long nowNanos) {
-    told = true;
-    lastToldNanos = nowNanos;
+  void highWatermarkSent(long nowNanos) {
+    everUpdated = true;
+    lastUpdateNanos = nowNanos;
   }
 }

@@ -3,7 +3,6 @@ package io.tidemark.replica;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
 import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.ReplicaEffect.ProposeIsr;
@@ -26,7 +25,7 @@ class InSyncReplicas implements CommitRule {
   private final int self;
   private final int leaderEpoch;
   private final ReplicaSettings settings;
-  private final TokenBucket throttle;
+
   private PartitionView view;
   private Set<Integer> committed;
 
@@ -45,17 +44,10 @@ class InSyncReplicas implements CommitRule {
   private boolean unanswered;
   private long retryAt;
 
-  /**
-   * @param throttle limits data for out-of-sync replicas
-   */
-  InSyncReplicas(
-      int self,
-      PartitionView view,
-      ReplicaSettings settings,
-      TokenBucket throttle,
-      long firstRequestId) {
+  InSyncReplicas(int self, PartitionView view, ReplicaSettings settings, long firstRequestId) {
+
     this.self = self;
-    this.throttle = throttle;
+
     this.leaderEpoch = view.state().leaderEpoch();
     this.settings = settings;
     this.requestId = firstRequestId;
@@ -101,17 +93,6 @@ class InSyncReplicas implements CommitRule {
 
   long nextRequestId() {
     return requestId + 1;
-  }
-
-  @Override
-  public ErrorCode admit(FetchRequest request) {
-    Peer peer = view.peers().get(request.replicaId());
-    if (peer == null || !view.state().replicas().contains(request.replicaId())) {
-      return ErrorCode.UNKNOWN_LEADER_EPOCH;
-    }
-    return request.brokerEpoch() < peer.brokerEpoch()
-        ? ErrorCode.NOT_LEADER_OR_FOLLOWER
-        : ErrorCode.NONE;
   }
 
   @Override
@@ -166,8 +147,7 @@ class InSyncReplicas implements CommitRule {
    * Members of ISR and ELR have all committed records, wherever their logs start. Further members
    * can join only by a proposal of this leader.
    */
-  @Override
-  public boolean isComplete(int replica) {
+  boolean isComplete(int replica) {
     return isInMaximalIsr(replica) || view.state().elr().contains(replica);
   }
 
@@ -180,8 +160,7 @@ class InSyncReplicas implements CommitRule {
    * The high watermark also waits for followers that are about to join, so that they can reach it.
    * It does not wait for one that has stopped fetching.
    */
-  @Override
-  public boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
+  boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
     return progress.hasFetched()
         && isEligible(replica, progress)
         && progress.isCaughtUp(endOffset, now, lagNanos())
@@ -216,45 +195,9 @@ class InSyncReplicas implements CommitRule {
     return settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
   }
 
-  private boolean isEligible(int replica, FollowerProgress progress) {
+  boolean isEligible(int replica, FollowerProgress progress) {
     Peer peer = view.peers().get(replica);
     return peer != null && peer.eligible() && peer.brokerEpoch() == progress.brokerEpoch();
-  }
-
-  @Override
-  public TokenBucket replicationQuota(int replica) {
-    return committed.contains(replica) ? null : throttle;
-  }
-
-  /** Among several candidates, selects the one with the highest end offset. */
-  @Override
-  public int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
-    String rack = request.rack();
-    if (rack.isEmpty() || rack.equals(view.rack())) {
-      return -1;
-    }
-    int closest = -1;
-    for (int replica : view.state().replicas()) {
-      FollowerProgress progress = followers.get(replica);
-      boolean serves =
-          replica != self
-              && committed.contains(replica)
-              && progress != null
-              && progress.holds(request.fetchOffset())
-              && isEligible(replica, progress)
-              && view.peers().get(replica).rack().equals(rack);
-      if (serves && (closest < 0 || progress.endOffset() > followers.get(closest).endOffset())) {
-        closest = replica;
-      }
-    }
-    return closest;
-  }
-
-  @Override
-  public long highWatermarkIntervalNanos(FetchRequest request) {
-    return request.minBytes() == 0
-        ? ReplicaSettings.HW_TELL_READERS_INTERVAL_NANOS
-        : ReplicaSettings.HW_TELL_INTERVAL_NANOS;
   }
 
   /**
@@ -262,11 +205,11 @@ class InSyncReplicas implements CommitRule {
    * epochs. Its log must not start before the leader's. Nobody can compare those older records, and
    * they would reappear if this follower was elected.
    */
-  void maybeExpand(int replica, LeaderCore leader, long now, List<ReplicaEffect> out) {
+  void maybeExpand(int replica, LeaderCore leader, Step step) {
     FollowerProgress progress = leader.followers().get(replica);
     boolean joins =
         proposed == null
-            && now >= retryAt
+            && step.now() >= retryAt
             && progress != null
             && !committed.contains(replica)
             && progress.hasFetched()
@@ -277,7 +220,7 @@ class InSyncReplicas implements CommitRule {
     if (joins) {
       Set<Integer> larger = new LinkedHashSet<>(committed);
       larger.add(replica);
-      propose(larger, leader, now, out);
+      propose(larger, leader, step);
     }
   }
 
@@ -290,8 +233,8 @@ class InSyncReplicas implements CommitRule {
   }
 
   /** Removes followers that have not kept up, so that writes can continue without them. */
-  void maybeShrink(LeaderCore leader, long endOffset, long now, List<ReplicaEffect> out) {
-    if (proposed != null || now < retryAt) {
+  void maybeShrink(LeaderCore leader, long endOffset, Step step) {
+    if (proposed != null || step.now() < retryAt) {
       return;
     }
     Set<Integer> kept = new LinkedHashSet<>(committed);
@@ -299,17 +242,17 @@ class InSyncReplicas implements CommitRule {
         replica -> {
           FollowerProgress progress = leader.followers().get(replica);
           return replica != self
-              && (progress == null || !progress.isCaughtUp(endOffset, now, lagNanos()));
+              && (progress == null || !progress.isCaughtUp(endOffset, step.now(), lagNanos()));
         });
     if (kept.size() < committed.size()) {
       Set<Integer> lagging = new HashSet<>(committed);
       lagging.removeAll(kept);
-      out.add(
+      step.add(
           new Report(
               true,
               "removing brokers %s from the in-sync replicas: they are offline, have restarted or have not kept up for %d ms"
                   .formatted(lagging, settings.lagTimeMaxMs())));
-      propose(kept, leader, now, out);
+      propose(kept, leader, step);
     }
   }
 
@@ -318,17 +261,20 @@ class InSyncReplicas implements CommitRule {
    * From then on, followers can detect which of their records are no longer part of the partition
    * (KIP-704).
    */
-  void maybeRecover(LeaderCore leader, long now, List<ReplicaEffect> out) {
-    if (view.state().recovering() && leader.isStarted() && proposed == null && now >= retryAt) {
-      propose(committed, leader, now, out);
+  void maybeRecover(LeaderCore leader, Step step) {
+    if (view.state().recovering()
+        && leader.isStarted()
+        && proposed == null
+        && step.now() >= retryAt) {
+      propose(committed, leader, step);
     }
   }
 
-  private void propose(Set<Integer> isr, LeaderCore leader, long now, List<ReplicaEffect> out) {
+  private void propose(Set<Integer> isr, LeaderCore leader, Step step) {
     proposed = isr;
     members = null;
     maximal.addAll(isr);
-    send(leader, now, out);
+    send(leader, step);
   }
 
   private List<IsrMember> membersOf(Set<Integer> isr, LeaderCore leader) {
@@ -344,12 +290,12 @@ class InSyncReplicas implements CommitRule {
     return incarnations;
   }
 
-  private void send(LeaderCore leader, long now, List<ReplicaEffect> out) {
+  private void send(LeaderCore leader, Step step) {
     members = members == null ? membersOf(proposed, leader) : members;
     requestId++;
     unanswered = true;
-    retryAt = now + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
-    out.add(
+    retryAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    step.add(
         new ProposeIsr(
             requestId,
             new AlterPartition(
@@ -401,9 +347,9 @@ class InSyncReplicas implements CommitRule {
   }
 
   /** Repeats a proposal when its answer was lost or not final. */
-  void timePassed(LeaderCore leader, long now, List<ReplicaEffect> out) {
-    if (proposed != null && now >= retryAt) {
-      send(leader, now, out);
+  void timePassed(LeaderCore leader, Step step) {
+    if (proposed != null && step.now() >= retryAt) {
+      send(leader, step);
     }
   }
 

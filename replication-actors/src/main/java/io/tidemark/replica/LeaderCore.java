@@ -13,10 +13,9 @@ import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.PartitionState;
-import io.tidemark.replica.DelayedFetches.Parked;
+import io.tidemark.replica.DelayedFetches.DelayedFetch;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -34,19 +33,26 @@ public final class LeaderCore {
   private final int epoch;
   private final LogWriter writer;
   private final CommitRule rule;
+  private final FetchPolicy policy;
   private final long epochStart;
   private final Map<Integer, FollowerProgress> followers = new HashMap<>();
-  private final DelayedFetches parked = new DelayedFetches();
+  private final DelayedFetches delayed = new DelayedFetches();
   private long highWatermark;
   private boolean started;
 
   /**
    * @param highWatermark the last known one; this epoch decides about later records
    */
-  public LeaderCore(int self, int epoch, LogWriter writer, CommitRule rule, long highWatermark) {
+  public LeaderCore(
+      CurrentLeader leader,
+      LogWriter writer,
+      CommitRule rule,
+      FetchPolicy policy,
+      long highWatermark) {
     LogState log = writer.log();
-    this.self = self;
-    this.epoch = epoch;
+    this.self = leader.leaderId();
+    this.epoch = leader.leaderEpoch();
+    this.policy = policy;
     this.writer = writer;
     this.rule = rule;
     this.epochStart = log.endOffset();
@@ -54,8 +60,8 @@ public final class LeaderCore {
   }
 
   /** Writes the epoch's entry, which allows followers to detect records of older epochs. */
-  public void start(List<ReplicaEffect> out) {
-    writer.write(new LeaderEpochStarted(epoch, epochStart), out);
+  public void start(Step step) {
+    writer.write(new LeaderEpochStarted(epoch, epochStart), step);
   }
 
   public int self() {
@@ -97,62 +103,64 @@ public final class LeaderCore {
    *
    * @return whether the fetch acknowledged records
    */
-  public boolean fetch(long token, FetchRequest request, long now, List<ReplicaEffect> out) {
+  public boolean fetch(long token, FetchRequest request, Step step) {
     LogState log = writer.withInFlight();
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error == ErrorCode.NONE && request.isFromReplica()) {
       error =
-          isOfOlderIncarnation(request) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : rule.admit(request);
+          isOfOlderIncarnation(request) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : policy.admit(request);
     }
     if (error != ErrorCode.NONE) {
-      fail(token, error, out);
+      fail(token, error, step);
       return false;
     }
     if (request.isFromReplica()) {
-      endOlder(request.replicaId(), out);
+      endOlder(request.replicaId(), step);
     }
     OffsetsForLeaderEpoch end = null;
     if (request.lastFetchedEpoch() < 0 && lacksHistory(request, log)) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, out);
+      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return false;
     }
     if (request.lastFetchedEpoch() >= 0) {
       end = log.endOffsetFor(request.lastFetchedEpoch());
       if (!end.isDefined()) {
-        fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, out);
+        fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
         return false;
       }
     }
     if (request.fetchOffset() < log.startOffset()) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, out);
+      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return false;
     }
     if (end != null
         && (end.epoch() < request.lastFetchedEpoch() || end.endOffset() < request.fetchOffset())) {
       FetchResponse diverged = head().divergingAt(end.epoch(), end.endOffset());
-      out.add(new ReplicaEffect.Answer(token, diverged));
+      step.answer(token, diverged);
       return false;
     }
     if (request.fetchOffset() > log.endOffset()) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, out);
+      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return false;
     }
     if (request.isFromReplica()) {
       FollowerProgress follower =
-          followers.computeIfAbsent(request.replicaId(), id -> FollowerProgress.at(now, false));
+          followers.computeIfAbsent(
+              request.replicaId(), id -> FollowerProgress.at(step.now(), false));
       long durable = writer.log().endOffset();
-      follower.fetched(request.ackOffset(), request.brokerEpoch(), durable, now);
+      follower.fetched(request.ackOffset(), request.brokerEpoch(), durable, step.now());
       follower.fetchedFrom(request.directoryId());
       follower.startsAt(request.logStartOffset());
-      advance(now, out);
-    } else if (sendToPreferredReadReplica(token, request, out)) {
+      advance(step);
+    } else if (sendToPreferredReadReplica(token, request, step)) {
       return false;
     }
-    long deadline = now + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
-    Parked fetch = new Parked(token, request, deadline, log.bytes());
-    boolean answered = request.maxWaitMs() <= 0 || isReady(fetch, now) || !parked.park(fetch);
+    long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
+    DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
+    boolean answered =
+        request.maxWaitMs() <= 0 || isReady(fetch, step.now()) || !delayed.add(fetch);
     if (answered) {
-      answer(fetch, now, out);
+      answer(fetch, step);
     }
     return request.isFromReplica();
   }
@@ -165,14 +173,13 @@ public final class LeaderCore {
   private boolean lacksHistory(FetchRequest request, LogState log) {
     return request.isFromReplica()
         && request.fetchOffset() > log.startOffset()
-        && !rule.isComplete(request.replicaId());
+        && !policy.isComplete(request.replicaId());
   }
 
-  private boolean sendToPreferredReadReplica(
-      long token, FetchRequest request, List<ReplicaEffect> out) {
-    int preferred = rule.preferredReadReplica(request, followers);
+  private boolean sendToPreferredReadReplica(long token, FetchRequest request, Step step) {
+    int preferred = policy.preferredReadReplica(request, followers);
     if (preferred >= 0) {
-      out.add(new ReplicaEffect.Answer(token, head().preferring(preferred)));
+      step.answer(token, head().preferring(preferred));
     }
     return preferred >= 0;
   }
@@ -190,10 +197,10 @@ public final class LeaderCore {
    * Answers the follower's older fetch, so that no request stays unanswered. If the follower still
    * waits for that one, it asks again.
    */
-  private void endOlder(int follower, List<ReplicaEffect> out) {
-    Parked older = parked.takeOlder(follower);
+  private void endOlder(int follower, Step step) {
+    DelayedFetch older = delayed.takeOlder(follower);
     if (older != null) {
-      out.add(new ReplicaEffect.Answer(older.token(), head()));
+      step.answer(older.token(), head());
     }
   }
 
@@ -201,56 +208,57 @@ public final class LeaderCore {
    * Updates the high watermark and answers waiting fetches after the log's end, the ISR or an
    * acknowledgement changed.
    */
-  public void advance(long now, List<ReplicaEffect> out) {
+  public void advance(Step step) {
     long durable = writer.log().endOffset();
     // A majority of followers may already have records on disk that this leader is still
     // writing.
-    long committed = Math.min(durable, rule.committed(durable, followers, now));
+    long committed = Math.min(durable, rule.committed(durable, followers, step.now()));
     if (committed > highWatermark) {
       highWatermark = committed;
     }
-    answerParked(now, out);
+    answerDelayed(step);
   }
 
   /** Answers waiting followers immediately with a newer log start offset. */
-  void tellStart(long now, List<ReplicaEffect> out) {
+  void sendLogStart(Step step) {
     long start = writer.log().startOffset();
-    for (Parked fetch :
-        parked.take(p -> p.request().isFromReplica() && p.request().logStartOffset() < start)) {
-      answer(fetch, now, out);
+    for (DelayedFetch fetch :
+        delayed.take(p -> p.request().isFromReplica() && p.request().logStartOffset() < start)) {
+      answer(fetch, step);
     }
   }
 
   /** Answers waiting fetches that have data or news, or whose time is up. */
-  public void answerParked(long now, List<ReplicaEffect> out) {
-    for (Parked fetch : parked.take(p -> isReady(p, now) || p.deadlineNanos() - now <= 0)) {
-      answer(fetch, now, out);
+  public void answerDelayed(Step step) {
+    for (DelayedFetch fetch :
+        delayed.take(p -> isReady(p, step.now()) || p.deadlineNanos() - step.now() <= 0)) {
+      answer(fetch, step);
     }
   }
 
-  private boolean isReady(Parked fetch, long now) {
+  private boolean isReady(DelayedFetch fetch, long now) {
     FetchRequest request = fetch.request();
     LogState log = writer.withInFlight();
     if (mayRead(request, now)) {
-      long waitedFor = log.bytes() - fetch.bytesWhenParked();
+      long waitedFor = log.bytes() - fetch.bytesAtStart();
       return waitedFor == 0 || waitedFor >= request.minBytes();
     }
-    return hasNews(request) && tellAt(request, now) - now <= 0;
+    return lacksHighWatermark(request) && highWatermarkUpdateAt(request, now) - now <= 0;
   }
 
   /**
    * Returns whether a waiting follower must learn a newer high watermark, even if it gets no
    * records.
    */
-  private boolean hasNews(FetchRequest request) {
+  private boolean lacksHighWatermark(FetchRequest request) {
     return request.isFromReplica()
         && request.highWatermark() < Math.min(highWatermark, request.fetchOffset());
   }
 
-  private long tellAt(FetchRequest request, long now) {
+  private long highWatermarkUpdateAt(FetchRequest request, long now) {
     return followers
         .get(request.replicaId())
-        .mayTellAt(rule.highWatermarkIntervalNanos(request), now);
+        .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(request), now);
   }
 
   private long limitFor(FetchRequest request) {
@@ -279,22 +287,22 @@ public final class LeaderCore {
     }
     FollowerProgress progress = followers.get(request.replicaId());
     long end = writer.log().endOffset();
-    return rule.waitsFor(request.replicaId(), progress, end, now) ? now : throttle.opensAt(now);
+    return policy.waitsFor(request.replicaId(), progress, end, now) ? now : throttle.opensAt(now);
   }
 
   private TokenBucket replicationQuota(FetchRequest request) {
-    return request.isFromReplica() ? rule.replicationQuota(request.replicaId()) : null;
+    return request.isFromReplica() ? policy.replicationQuota(request.replicaId()) : null;
   }
 
-  private void answer(Parked fetch, long now, List<ReplicaEffect> out) {
+  private void answer(DelayedFetch fetch, Step step) {
     FetchRequest request = fetch.request();
-    if (mayRead(request, now) && request.fetchOffset() >= writer.log().endOffset()) {
+    if (mayRead(request, step.now()) && request.fetchOffset() >= writer.log().endOffset()) {
       ByteBuffer records = writer.inFlight(request.fetchOffset(), request.maxBytes());
-      out.add(new ReplicaEffect.Answer(fetch.token(), head().withRecords(records)));
+      step.answer(fetch.token(), head().withRecords(records));
       return;
     }
-    if (mayRead(request, now)) {
-      out.add(
+    if (mayRead(request, step.now())) {
+      step.add(
           new ReplicaEffect.ReadAndAnswer(
               fetch.token(),
               head(),
@@ -306,24 +314,23 @@ public final class LeaderCore {
       return;
     }
     if (request.isFromReplica()) {
-      followers.get(request.replicaId()).told(now);
+      followers.get(request.replicaId()).highWatermarkSent(step.now());
     }
-    out.add(new ReplicaEffect.Answer(fetch.token(), head()));
+    step.answer(fetch.token(), head());
   }
 
   /**
    * Ends the leadership, and answers all waiting requests so that their senders find the new
    * leader.
    */
-  public void end(ErrorCode error, List<ReplicaEffect> out) {
+  public void end(ErrorCode error, Step step) {
     FetchResponse over = FetchResponse.failed(error, PartitionState.NO_LEADER, epoch);
-    for (Parked fetch : parked.take(p -> true)) {
-      out.add(new ReplicaEffect.Answer(fetch.token(), over));
+    for (DelayedFetch fetch : delayed.take(p -> true)) {
+      step.answer(fetch.token(), over);
     }
   }
 
-  public void offsetsForLeaderEpoch(
-      long token, OffsetsForLeaderEpochRequest request, List<ReplicaEffect> out) {
+  public void offsetsForLeaderEpoch(long token, OffsetsForLeaderEpochRequest request, Step step) {
     LogState log = writer.withInFlight();
     ErrorCode error = checkEpoch(request.leaderEpoch());
     OffsetsForLeaderEpoch end = log.endOffsetFor(request.epoch());
@@ -332,7 +339,7 @@ public final class LeaderCore {
             ? OffsetsForLeaderEpochResponse.failed(error)
             : new OffsetsForLeaderEpochResponse(
                 error, end.epoch(), end.endOffset(), log.startOffset(), log.endOffset());
-    out.add(new ReplicaEffect.Answer(token, response));
+    step.answer(token, response);
   }
 
   /**
@@ -343,7 +350,7 @@ public final class LeaderCore {
     return highWatermark >= epochStart;
   }
 
-  public void listOffsets(long token, ListOffsetsRequest request, List<ReplicaEffect> out) {
+  public void listOffsets(long token, ListOffsetsRequest request, Step step) {
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error == ErrorCode.NONE && request.position() == Position.LATEST && !knowsLatest()) {
       error = ErrorCode.OFFSET_NOT_AVAILABLE;
@@ -354,19 +361,18 @@ public final class LeaderCore {
           knowsLatest()
               ? ListOffsetsResponse.of(-1, currentLeader())
               : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, currentLeader());
-      out.add(
+      step.add(
           new ReplicaEffect.FindAndAnswer(
               token, notFound, request.timestamp(), highWatermark, writer.log()));
       return;
     }
     boolean earliest = request.position() == Position.EARLIEST;
     long offset = earliest ? writer.log().startOffset() : highWatermark;
-    out.add(
-        new ReplicaEffect.Answer(
-            token,
-            error == ErrorCode.NONE
-                ? ListOffsetsResponse.of(offset, currentLeader())
-                : ListOffsetsResponse.failed(error, currentLeader())));
+    step.answer(
+        token,
+        error == ErrorCode.NONE
+            ? ListOffsetsResponse.of(offset, currentLeader())
+            : ListOffsetsResponse.failed(error, currentLeader()));
   }
 
   public CurrentLeader currentLeader() {
@@ -386,10 +392,10 @@ public final class LeaderCore {
 
   /** When the next action is due without any input. */
   public long nextDeadline(long now) {
-    long next = parked.nextDeadline();
-    for (Parked fetch : parked.ofReplicas()) {
-      if (hasNews(fetch.request())) {
-        next = Math.min(next, tellAt(fetch.request(), now));
+    long next = delayed.nextDeadline();
+    for (DelayedFetch fetch : delayed.ofReplicas()) {
+      if (lacksHighWatermark(fetch.request())) {
+        next = Math.min(next, highWatermarkUpdateAt(fetch.request(), now));
       }
       long maySendAt = maySendAt(fetch.request(), now);
       if (maySendAt > now && fetch.request().fetchOffset() < limitFor(fetch.request())) {
@@ -403,7 +409,7 @@ public final class LeaderCore {
     return FetchResponse.of(highWatermark, writer.log().startOffset(), self, epoch);
   }
 
-  private void fail(long token, ErrorCode error, List<ReplicaEffect> out) {
-    out.add(new ReplicaEffect.Answer(token, FetchResponse.failed(error, self, epoch)));
+  private void fail(long token, ErrorCode error, Step step) {
+    step.answer(token, FetchResponse.failed(error, self, epoch));
   }
 }

@@ -53,7 +53,7 @@ final class LogStart {
   /**
    * @param wallClockMs ms since the epoch; a clock that is ahead deletes records early
    */
-  void checkRetention(TopicRules topic, long wallClockMs, List<ReplicaEffect> out) {
+  void checkRetention(TopicRules topic, long wallClockMs, Step step) {
     LogState log = writer.log();
     checkedAtBytes = log.bytes();
     long oldest =
@@ -62,15 +62,15 @@ final class LogStart {
             : wallClockMs - topic.retentionMs();
     long start = log.startAfterRetention(topic.retentionBytes(), oldest, leader.highWatermark());
     if (start > wanted) {
-      out.add(
+      step.add(
           new ReplicaEffect.Report(
               false,
               "retention deletes the offsets %d to %d".formatted(log.startOffset(), start - 1)));
     }
-    advance(start, out);
+    advance(start, step);
   }
 
-  void delete(long token, DeleteRecordsRequest request, long now, List<ReplicaEffect> out) {
+  void delete(long token, DeleteRecordsRequest request, Step step) {
     long highWatermark = leader.highWatermark();
     long offset = request.offset() == -1 ? highWatermark : request.offset();
     ErrorCode error = leader.checkEpoch(request.leaderEpoch());
@@ -81,49 +81,47 @@ final class LogStart {
       error = ErrorCode.REQUEST_TIMED_OUT;
     }
     if (error != ErrorCode.NONE) {
-      fail(token, error, out);
+      fail(token, error, step);
       return;
     }
-    waiting.add(new Waiting(token, offset, now + TIMEOUT_NANOS));
-    advance(offset, out);
-    confirm(now, out);
+    waiting.add(new Waiting(token, offset, step.now() + TIMEOUT_NANOS));
+    advance(offset, step);
+    confirm(step);
   }
 
-  private void advance(long start, List<ReplicaEffect> out) {
+  private void advance(long start, Step step) {
     if (start > wanted) {
       wanted = start;
-      writer.write(new LogStartAdvanced(start), out);
+      writer.write(new LogStartAdvanced(start), step);
     }
   }
 
   /** The log has grown, or its start has moved. */
-  void persisted(long now, List<ReplicaEffect> out) {
+  void persisted(Step step) {
     if (writer.log().bytes() - checkedAtBytes >= CHECK_BYTES) {
       checkedAtBytes = writer.log().bytes();
-      out.add(new ReplicaEffect.CheckRetention());
+      step.add(new ReplicaEffect.CheckRetention());
     }
-    confirm(now, out);
+    confirm(step);
   }
 
   /** Confirms deletions after the start of a log or the in-sync replicas have changed. */
-  void confirm(long now, List<ReplicaEffect> out) {
+  void confirm(Step step) {
     if (waiting.isEmpty()) {
       return;
     }
-    leader.tellStart(now, out);
+    leader.sendLogStart(step);
     long start = writer.log().startOffset();
     long everywhere = Math.min(start, isr.lowestStart(leader.followers()));
     for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
       Waiting next = all.next();
-      if (next.offset() > everywhere && now >= next.deadlineNanos()) {
+      if (next.offset() > everywhere && step.now() >= next.deadlineNanos()) {
         all.remove();
-        fail(next.token(), ErrorCode.REQUEST_TIMED_OUT, out);
+        fail(next.token(), ErrorCode.REQUEST_TIMED_OUT, step);
       } else if (next.offset() <= everywhere) {
         all.remove();
-        out.add(
-            new ReplicaEffect.Answer(
-                next.token(),
-                new DeleteRecordsResponse(ErrorCode.NONE, start, leader.currentLeader())));
+        step.answer(
+            next.token(), new DeleteRecordsResponse(ErrorCode.NONE, start, leader.currentLeader()));
       }
     }
   }
@@ -132,14 +130,12 @@ final class LogStart {
     return waiting.isEmpty() ? Long.MAX_VALUE : waiting.get(0).deadlineNanos();
   }
 
-  void end(ErrorCode error, List<ReplicaEffect> out) {
-    waiting.forEach(each -> fail(each.token(), error, out));
+  void end(ErrorCode error, Step step) {
+    waiting.forEach(each -> fail(each.token(), error, step));
     waiting.clear();
   }
 
-  private void fail(long token, ErrorCode error, List<ReplicaEffect> out) {
-    out.add(
-        new ReplicaEffect.Answer(
-            token, DeleteRecordsResponse.failed(error, leader.currentLeader())));
+  private void fail(long token, ErrorCode error, Step step) {
+    step.answer(token, DeleteRecordsResponse.failed(error, leader.currentLeader()));
   }
 }

@@ -64,13 +64,13 @@ public final class LogWriter {
   }
 
   /** Writes the event after all earlier ones. */
-  public void write(LogEvent event, List<ReplicaEffect> out) {
+  public void write(LogEvent event, Step step) {
     queue.add(event);
-    next(out);
+    next(step);
   }
 
   /** Returns the event that is now durable, and starts the next one. */
-  public LogEvent persisted(LogState state, List<ReplicaEffect> out) {
+  public LogEvent persisted(LogState state, Step step) {
     LogEvent written = inFlight;
     if (written == null) {
       throw new IllegalStateException("no event was being written");
@@ -78,7 +78,7 @@ public final class LogWriter {
     log = state;
     inFlight = null;
     ahead = null;
-    next(out);
+    next(step);
     return written;
   }
 
@@ -87,10 +87,10 @@ public final class LogWriter {
     queue.clear();
   }
 
-  private void next(List<ReplicaEffect> out) {
+  private void next(Step step) {
     if (inFlight == null && !queue.isEmpty()) {
       inFlight = queue.poll();
-      out.add(new ReplicaEffect.Persist(inFlight));
+      step.add(new ReplicaEffect.Persist(inFlight));
     }
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
@@ -14,33 +15,38 @@ import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.replica.ReplicaEffect.Answer;
-import java.util.List;
+import io.tidemark.protocol.ReplicaResponse;
 
 /**
  * Leads a partition during one epoch: {@link LeaderCore} with in-sync replicas and produce
  * requests.
  */
-final class PartitionLeaderCore {
-  private final int self;
+final class PartitionLeaderCore implements Role.Active {
+
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private final InSyncReplicas isr;
   private final LeaderCore leader;
   private final LogStart logStart;
   private final ConfirmedOffsets offsets;
-  private PendingProduces pendingProduces;
+  private final PendingProduces pendingProduces;
   private long nextLagCheck;
 
   PartitionLeaderCore(
       int self, InSyncReplicas isr, ReplicaSettings settings, LogWriter writer, LeaderStart from) {
-    this.self = self;
+
     this.settings = settings;
     this.writer = writer;
     this.isr = isr;
     PartitionView view = isr.view();
     int epoch = view.state().leaderEpoch();
-    this.leader = new LeaderCore(self, epoch, writer, isr, from.highWatermark());
+    this.leader =
+        new LeaderCore(
+            new CurrentLeader(self, epoch),
+            writer,
+            isr,
+            new PartitionFetchPolicy(isr, from.throttle()),
+            from.highWatermark());
     this.pendingProduces = new PendingProduces(self, epoch, settings, writer);
     this.logStart = new LogStart(leader, isr, writer);
     this.offsets = new ConfirmedOffsets(leader, isr, settings, isr.nextRequestId());
@@ -55,10 +61,10 @@ final class PartitionLeaderCore {
   /**
    * @param highWatermark the high watermark that this replica knew as a follower
    */
-  record LeaderStart(long highWatermark, long now) {}
+  record LeaderStart(long highWatermark, TokenBucket throttle, long now) {}
 
-  void start(List<ReplicaEffect> out) {
-    leader.start(out);
+  void start(Step step) {
+    leader.start(step);
   }
 
   LeaderCore leader() {
@@ -69,48 +75,48 @@ final class PartitionLeaderCore {
     return isr;
   }
 
-  long nextRequestId() {
+  @Override
+  public long nextRequestId() {
     return Math.max(isr.nextRequestId(), offsets.nextRequestId());
   }
 
   /** Handles a request for this partition. Every request gets an answer, immediately or later. */
-  void asked(ReplicaInput.Asked ask, long now, List<ReplicaEffect> out) {
+  void asked(ReplicaInput.Asked ask, Step step) {
     ReplicaRequest<?> request = ask.request();
     if (request instanceof FetchRequest fetch) {
-      fetch(ask.token(), fetch, now, out);
+      fetch(ask.token(), fetch, step);
     } else if (request instanceof ProduceRequest produce) {
-      produce(ask, produce, now, out);
+      produce(ask, produce, step);
     } else if (request instanceof OffsetsForLeaderEpochRequest end) {
-      leader.offsetsForLeaderEpoch(ask.token(), end, out);
+      leader.offsetsForLeaderEpoch(ask.token(), end, step);
     } else if (request instanceof ListOffsetsRequest list) {
-      listOffsets(ask.token(), list, now, out);
+      listOffsets(ask.token(), list, step);
     } else if (request instanceof DeleteRecordsRequest delete) {
-      deleteRecords(ask, delete, now, out);
+      deleteRecords(ask, delete, step);
     } else {
       throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
     }
   }
 
-  private void produce(
-      ReplicaInput.Asked ask, ProduceRequest request, long now, List<ReplicaEffect> out) {
+  private void produce(ReplicaInput.Asked ask, ProduceRequest request, Step step) {
     ErrorCode error =
         leader.isStarted()
             ? leader.checkEpoch(request.leaderEpoch())
             : ErrorCode.LEADER_NOT_AVAILABLE;
     if (error != ErrorCode.NONE) {
       String reason = "the leader is still starting, or its epoch has changed; nothing was written";
-      out.add(new Answer(ask.token(), request.refused(error, leader.currentLeader(), reason)));
+      step.answer(ask.token(), request.refused(error, leader.currentLeader(), reason));
       return;
     }
-    pendingProduces.produce(ask, request, isr, leader.highWatermark(), now, out);
-    leader.answerParked(now, out);
+    pendingProduces.produce(ask, request, isr, leader.highWatermark(), step);
+    leader.answerDelayed(step);
   }
 
-  private void fetch(long token, FetchRequest request, long now, List<ReplicaEffect> out) {
-    if (leader.fetch(token, request, now, out)) {
-      isr.maybeExpand(request.replicaId(), leader, now, out);
-      logStart.confirm(now, out);
-      pendingProduces.advanced(leader.highWatermark(), out);
+  private void fetch(long token, FetchRequest request, Step step) {
+    if (leader.fetch(token, request, step)) {
+      isr.maybeExpand(request.replicaId(), leader, step);
+      logStart.confirm(step);
+      pendingProduces.advanced(leader.highWatermark(), step);
     }
   }
 
@@ -118,60 +124,65 @@ final class PartitionLeaderCore {
    * Returns the log start offset without a confirmation, because an outdated answer only causes
    * another request.
    */
-  private void listOffsets(
-      long token, ListOffsetsRequest request, long now, List<ReplicaEffect> out) {
+  private void listOffsets(long token, ListOffsetsRequest request, Step step) {
     if (request.position() == Position.EARLIEST
         || leader.checkEpoch(request.leaderEpoch()) != ErrorCode.NONE
         || !leader.knowsLatest()) {
-      leader.listOffsets(token, request, out);
+      leader.listOffsets(token, request, step);
     } else {
-      offsets.list(token, request, now, out);
+      offsets.list(token, request, step);
     }
   }
 
-  void offsetsForLeaderEpochAnswered(
-      long requestId, OffsetsForLeaderEpochResponse response, long now, List<ReplicaEffect> out) {
-    offsets.answered(requestId, response, now, out);
+  @Override
+  public void answered(long requestId, ReplicaResponse response, Step step) {
+    if (response instanceof OffsetsForLeaderEpochResponse confirmation) {
+      offsets.answered(requestId, confirmation, step);
+    }
   }
 
-  void persisted(LogEvent event, long now, List<ReplicaEffect> out) {
+  @Override
+  public long highWatermark() {
+    return leader.highWatermark();
+  }
+
+  @Override
+  public void persisted(LogEvent event, Step step) {
     if (event instanceof LeaderEpochStarted started && started.epoch() == leader.epoch()) {
       leader.epochStarted();
     } else if (event instanceof BatchesAppended appended) {
       pendingProduces.persisted(appended);
     }
-    logStart.persisted(now, out);
-    pendingProduces.flush(leader.highWatermark(), out);
-    advance(now, out);
+    logStart.persisted(step);
+    pendingProduces.flush(leader.highWatermark(), step);
+    advance(step);
   }
 
-  void checkRetention(long wallClockMs, List<ReplicaEffect> out) {
+  void checkRetention(long wallClockMs, Step step) {
     if (leader.isStarted()) {
-      logStart.checkRetention(isr.view().topic(), wallClockMs, out);
+      logStart.checkRetention(isr.view().topic(), wallClockMs, step);
     }
   }
 
-  private void deleteRecords(
-      ReplicaInput.Asked ask, DeleteRecordsRequest request, long now, List<ReplicaEffect> out) {
+  private void deleteRecords(ReplicaInput.Asked ask, DeleteRecordsRequest request, Step step) {
     if (isr.view().topic().internal() && !ask.internal()) {
-      out.add(
-          new Answer(
-              ask.token(),
-              DeleteRecordsResponse.failed(
-                  ErrorCode.INVALID_TOPIC_EXCEPTION, leader.currentLeader())));
+      step.answer(
+          ask.token(),
+          DeleteRecordsResponse.failed(ErrorCode.INVALID_TOPIC_EXCEPTION, leader.currentLeader()));
       return;
     }
-    logStart.delete(ask.token(), request, now, out);
+    logStart.delete(ask.token(), request, step);
   }
 
-  private void advance(long now, List<ReplicaEffect> out) {
-    isr.maybeRecover(leader, now, out);
-    leader.advance(now, out);
-    pendingProduces.advanced(leader.highWatermark(), out);
+  private void advance(Step step) {
+    isr.maybeRecover(leader, step);
+    leader.advance(step);
+    pendingProduces.advanced(leader.highWatermark(), step);
   }
 
   /** Applies metadata with the same leader epoch, and keeps what is known about the followers. */
-  void viewChanged(PartitionView newer, long now, List<ReplicaEffect> out) {
+  @Override
+  public void viewChanged(PartitionView newer, Step step) {
     if (newer.state().partitionEpoch() > isr.view().state().partitionEpoch()) {
       isr.adopt(newer);
     } else if (newer.state().partitionEpoch() == isr.view().state().partitionEpoch()) {
@@ -179,53 +190,54 @@ final class PartitionLeaderCore {
     } else {
       return;
     }
-    offsets.membersChanged(now, out);
-    logStart.confirm(now, out);
-    expand(now, out);
-    advance(now, out);
+    offsets.membersChanged(step);
+    logStart.confirm(step);
+    expand(step);
+    advance(step);
   }
 
   /**
    * Checks waiting followers again after a proposal is decided. One may be eligible now, and its
    * next fetch may come only seconds later.
    */
-  private void expand(long now, List<ReplicaEffect> out) {
+  private void expand(Step step) {
     long endOffset = writer.log().endOffset();
     for (int replica : isr.view().state().replicas()) {
       FollowerProgress progress = leader.followers().get(replica);
-      if (progress != null && isr.isFollowing(progress, endOffset, now)) {
-        isr.maybeExpand(replica, leader, now, out);
+      if (progress != null && isr.isFollowing(progress, endOffset, step.now())) {
+        isr.maybeExpand(replica, leader, step);
       }
     }
   }
 
-  void isrAnswered(
-      long requestId, ErrorCode error, PartitionState state, long now, List<ReplicaEffect> out) {
-    PartitionState accepted = isr.answered(requestId, error, state, now);
+  void isrAnswered(long requestId, ErrorCode error, PartitionState state, Step step) {
+    PartitionState accepted = isr.answered(requestId, error, state, step.now());
     if (accepted != null && accepted.leaderEpoch() == leader.epoch()) {
-      viewChanged(isr.view().with(accepted), now, out);
+      viewChanged(isr.view().with(accepted), step);
     } else {
-      advance(now, out);
+      advance(step);
     }
   }
 
-  void timePassed(long now, List<ReplicaEffect> out) {
-    if (now >= nextLagCheck) {
-      nextLagCheck = now + lagCheckNanos();
-      isr.maybeShrink(leader, writer.log().endOffset(), now, out);
+  @Override
+  public void timePassed(Step step) {
+    if (step.now() >= nextLagCheck) {
+      nextLagCheck = step.now() + lagCheckNanos();
+      isr.maybeShrink(leader, writer.log().endOffset(), step);
     }
-    isr.timePassed(leader, now, out);
-    pendingProduces.timePassed(now, out);
-    offsets.timePassed(now, out);
-    logStart.confirm(now, out);
-    advance(now, out);
+    isr.timePassed(leader, step);
+    pendingProduces.timePassed(step);
+    offsets.timePassed(step);
+    logStart.confirm(step);
+    advance(step);
   }
 
   private long lagCheckNanos() {
     return settings.lagTimeMaxMs() * ReplicaSettings.NANOS_PER_MS / 2;
   }
 
-  long nextDeadline(long now) {
+  @Override
+  public long nextDeadline(long now) {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
     return Math.min(
         Math.min(Math.min(nextLagCheck, silence), isr.nextDeadline()),
@@ -234,10 +246,12 @@ final class PartitionLeaderCore {
             Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));
   }
 
-  void end(ErrorCode error, String message, List<ReplicaEffect> out) {
-    leader.end(error, out);
-    logStart.end(error, out);
-    offsets.end(error, out);
-    pendingProduces.end(error, message, out);
+  @Override
+  public void end(CurrentLeader next, String message, Step step) {
+    ErrorCode error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    leader.end(error, step);
+    logStart.end(error, step);
+    offsets.end(error, step);
+    pendingProduces.end(error, message, step);
   }
 }

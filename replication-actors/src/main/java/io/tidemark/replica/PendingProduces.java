@@ -13,7 +13,6 @@ import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordTooLargeException;
-import io.tidemark.replica.ReplicaEffect.Answer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -63,8 +62,7 @@ final class PendingProduces {
       ProduceRequest request,
       InSyncReplicas isr,
       long highWatermark,
-      long now,
-      List<ReplicaEffect> out) {
+      Step step) {
     long token = ask.token();
     TopicRules topic = isr.view().topic();
     if (topic.internal() && !ask.internal()) {
@@ -72,7 +70,7 @@ final class PendingProduces {
           token,
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "only brokers can write to this internal topic",
-          out);
+          step);
       return;
     }
     RecordBatch batch;
@@ -84,74 +82,63 @@ final class PendingProduces {
             token,
             ErrorCode.INVALID_REQUEST,
             batches.size() + " batches, but a produce request must have exactly 1",
-            out);
+            step);
         return;
       }
       batch = batches.get(0);
     } catch (RecordTooLargeException e) {
-      fail(token, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage(), out);
+      fail(token, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage(), step);
       return;
     } catch (CorruptRecordException e) {
-      fail(token, ErrorCode.CORRUPT_MESSAGE, e.getMessage(), out);
+      fail(token, ErrorCode.CORRUPT_MESSAGE, e.getMessage(), step);
       return;
     }
     if (request.acks() == Acks.ALL && !isr.hasMinInsync()) {
       String message =
           "%d replicas are in sync, but min.insync.replicas requires %d"
               .formatted(isr.size(), isr.view().effectiveMinInsync());
-      fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, out);
+      fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
       return;
     }
     Verdict verdict = producers.check(batch);
     if (verdict instanceof Verdict.Duplicate duplicate) {
       waitFor(
-          token,
-          request,
-          duplicate.baseOffset(),
-          duplicate.lastOffset() + 1,
-          highWatermark,
-          now,
-          out);
+          token, request, duplicate.baseOffset(), duplicate.lastOffset() + 1, highWatermark, step);
     } else if (verdict instanceof Verdict.OutOfOrder order) {
       String message =
           "sequence %d of producer %d is out of order; expected %d"
               .formatted(batch.baseSequence(), batch.producerId(), order.expected());
-      fail(token, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message, out);
+      fail(token, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message, step);
     } else if (verdict instanceof Verdict.Fenced fenced) {
       String message =
           "epoch %d of producer %d was replaced by epoch %d"
               .formatted(batch.producerEpoch(), batch.producerId(), fenced.currentEpoch());
-      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, out);
+      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (topic.isTooFarAhead(batch.maxTimestamp(), ask.wallClockMs())) {
       String message =
           "timestamp %d is more than %d ms ahead of the leader's clock (%d); check the record's timestamp and both clocks"
               .formatted(batch.maxTimestamp(), topic.timestampAfterMaxMs(), ask.wallClockMs());
-      fail(token, ErrorCode.INVALID_TIMESTAMP, message, out);
+      fail(token, ErrorCode.INVALID_TIMESTAMP, message, step);
     } else if (pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes()
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
       String message =
           "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
               .formatted(pendingBytes, forAll.size() + forLeader.size());
-      fail(token, ErrorCode.REQUEST_TIMED_OUT, message, out);
+      fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
     } else {
-      accept(token, request, batch, highWatermark, now, out);
+      accept(token, request, batch, highWatermark, step);
     }
   }
 
   private void accept(
-      long token,
-      ProduceRequest request,
-      RecordBatch batch,
-      long highWatermark,
-      long now,
-      List<ReplicaEffect> out) {
+      long token, ProduceRequest request, RecordBatch batch, long highWatermark, Step step) {
     producers = producers.append(batch, endOffset, highWatermark);
     long baseOffset = endOffset;
     endOffset += batch.lastOffsetDelta() + 1;
     gathered.add(request.batches().slice(), request.isOwned(), baseOffset);
     pendingBytes += batch.sizeInBytes();
-    waitFor(token, request, baseOffset, endOffset, highWatermark, now, out);
-    flush(highWatermark, out);
+    waitFor(token, request, baseOffset, endOffset, highWatermark, step);
+    flush(highWatermark, step);
   }
 
   private void waitFor(
@@ -160,11 +147,11 @@ final class PendingProduces {
       long baseOffset,
       long end,
       long highWatermark,
-      long now,
-      List<ReplicaEffect> out) {
-    Waiting waiting = new Waiting(token, request.acks(), baseOffset, end, now + ACKS_TIMEOUT_NANOS);
+      Step step) {
+    Waiting waiting =
+        new Waiting(token, request.acks(), baseOffset, end, step.now() + ACKS_TIMEOUT_NANOS);
     if (holds(waiting, highWatermark)) {
-      succeed(waiting, out);
+      succeed(waiting, step);
     } else if (request.acks() == Acks.LEADER) {
       forLeader.add(waiting);
     } else if (request.acks() == Acks.ALL) {
@@ -184,13 +171,13 @@ final class PendingProduces {
    * Writes the collected batches if the disk is free. Otherwise they wait, together with further
    * batches.
    */
-  void flush(long highWatermark, List<ReplicaEffect> out) {
+  void flush(long highWatermark, Step step) {
     if (writer.isBusy() || gathered.isEmpty()) {
       return;
     }
     ByteBuffer event = gathered.take();
     inFlightBytes = event.remaining();
-    writer.write(new BatchesAppended(event, highWatermark), out);
+    writer.write(new BatchesAppended(event, highWatermark), step);
   }
 
   void persisted(BatchesAppended event) {
@@ -199,44 +186,43 @@ final class PendingProduces {
   }
 
   /** Answers writes after the log or the high watermark has advanced. */
-  void advanced(long highWatermark, List<ReplicaEffect> out) {
-    answer(forLeader, highWatermark, out);
-    answer(forAll, highWatermark, out);
+  void advanced(long highWatermark, Step step) {
+    answer(forLeader, highWatermark, step);
+    answer(forAll, highWatermark, step);
   }
 
   /**
    * Checks all waiting writes, because a retry may wait for a lower offset than the ones before it.
    */
-  private void answer(Deque<Waiting> queue, long highWatermark, List<ReplicaEffect> out) {
+  private void answer(Deque<Waiting> queue, long highWatermark, Step step) {
     for (Iterator<Waiting> all = queue.iterator(); all.hasNext(); ) {
       Waiting waiting = all.next();
       if (holds(waiting, highWatermark)) {
         all.remove();
-        succeed(waiting, out);
+        succeed(waiting, step);
       }
     }
   }
 
-  private void succeed(Waiting waiting, List<ReplicaEffect> out) {
+  private void succeed(Waiting waiting, Step step) {
     LogState log = writer.log();
-    out.add(
-        new Answer(
-            waiting.token(),
-            new ProduceResponse(
-                ErrorCode.NONE,
-                waiting.baseOffset(),
-                log.startOffset(),
-                new CurrentLeader(self, leaderEpoch),
-                "")));
+    step.answer(
+        waiting.token(),
+        new ProduceResponse(
+            ErrorCode.NONE,
+            waiting.baseOffset(),
+            log.startOffset(),
+            new CurrentLeader(self, leaderEpoch),
+            ""));
   }
 
-  void timePassed(long now, List<ReplicaEffect> out) {
-    while (!forAll.isEmpty() && forAll.peek().deadlineNanos() <= now) {
+  void timePassed(Step step) {
+    while (!forAll.isEmpty() && forAll.peek().deadlineNanos() <= step.now()) {
       fail(
           forAll.poll().token(),
           ErrorCode.REQUEST_TIMED_OUT,
           "the record was written, but not all in-sync replicas have confirmed it",
-          out);
+          step);
     }
   }
 
@@ -245,15 +231,15 @@ final class PendingProduces {
   }
 
   /** Ends the leadership. It is unknown whether the next leader's log has the waiting writes. */
-  void end(ErrorCode error, String message, List<ReplicaEffect> out) {
-    forLeader.forEach(waiting -> fail(waiting.token(), error, message, out));
-    forAll.forEach(waiting -> fail(waiting.token(), error, message, out));
+  void end(ErrorCode error, String message, Step step) {
+    forLeader.forEach(waiting -> fail(waiting.token(), error, message, step));
+    forAll.forEach(waiting -> fail(waiting.token(), error, message, step));
     forLeader.clear();
     forAll.clear();
     gathered.clear();
   }
 
-  private void fail(long token, ErrorCode error, String message, List<ReplicaEffect> out) {
-    out.add(new Answer(token, ProduceResponse.failed(error, self, leaderEpoch, message)));
+  private void fail(long token, ErrorCode error, String message, Step step) {
+    step.answer(token, ProduceResponse.failed(error, self, leaderEpoch, message));
   }
 }

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 /** The senders that wait for a core's answers. The core identifies them only by a token. */
 public final class PendingRequests {
-  private final Map<Long, Consumer<?>> askers = new HashMap<>();
+  private final Map<Long, Consumer<?>> callers = new HashMap<>();
   private long nextToken;
 
   /**
@@ -14,9 +14,9 @@ public final class PendingRequests {
    *
    * @param <T> type of the response
    */
-  public <T> long remember(Consumer<T> asker) {
+  public <T> long remember(Consumer<T> caller) {
     long token = nextToken++;
-    askers.put(token, asker);
+    callers.put(token, caller);
     return token;
   }
 
@@ -25,10 +25,10 @@ public final class PendingRequests {
    */
   @SuppressWarnings("unchecked")
   public void answer(long token, Object response) {
-    Consumer<Object> asker = (Consumer<Object>) askers.remove(token);
-    if (asker == null) {
+    Consumer<Object> caller = (Consumer<Object>) callers.remove(token);
+    if (caller == null) {
       throw new IllegalStateException("second answer to the same request: " + response);
     }
-    asker.accept(response);
+    caller.accept(response);
   }
 }

@@ -41,7 +41,7 @@ public final class ReadAnswers {
   private final LogAccess log;
   private final PendingRequests pendingRequests;
 
-  private long toldAt = System.nanoTime() - QUIET_NANOS;
+  private long loggedAt = System.nanoTime() - QUIET_NANOS;
 
   /**
    * @param name readable name of the partition
@@ -113,8 +113,8 @@ public final class ReadAnswers {
 
   private FetchResponse lost(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
     long now = System.nanoTime();
-    if (now - toldAt >= QUIET_NANOS) {
-      toldAt = now;
+    if (now - loggedAt >= QUIET_NANOS) {
+      loggedAt = now;
       LOG.error(
           "cannot read {} on broker {} at offset {}; readers retry",
           name.get(),

@@ -6,17 +6,14 @@ import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
-import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.replica.FollowerCore.Following;
 import io.tidemark.replica.PartitionLeaderCore.LeaderStart;
-import io.tidemark.replica.ReplicaEffect.Answer;
-import java.util.ArrayList;
+import io.tidemark.replica.Role.Active;
+import io.tidemark.replica.Role.Idle;
 import java.util.List;
 
 /**
@@ -38,11 +35,7 @@ public class ReplicaCore {
   private final Throttle throttle;
   private LogWriter writer;
   private PartitionView view;
-  private PartitionLeaderCore leading;
-  private FollowerCore following;
-  private DelayedReads readers;
-  private boolean roleIsDue;
-  private boolean ended;
+  private Role role = Idle.UNATTACHED;
   private long highWatermark;
   private long nextRequestId;
   private long nextCheckpoint;
@@ -63,89 +56,87 @@ public class ReplicaCore {
    * @param now monotonic time in nanoseconds, not negative
    */
   public List<ReplicaEffect> on(ReplicaInput input, long now) {
-    List<ReplicaEffect> out = new ArrayList<>();
+    Step step = new Step(now);
     if (input instanceof ReplicaInput.Asked ask) {
-      asked(ask, now, out);
+      asked(ask, step);
     } else if (input instanceof ReplicaInput.LogPersisted persisted) {
-      persisted(persisted.log(), now, out);
+      persisted(persisted.log(), step);
     } else if (input instanceof ReplicaInput.Answered answer) {
-      answered(answer.requestId(), answer.response(), now, out);
+      if (role instanceof Active active) {
+        active.answered(answer.requestId(), answer.response(), step);
+      }
     } else if (input instanceof ReplicaInput.RecordsSent sent) {
       throttle.toFollowers().take(sent.bytes(), now);
     } else if (input instanceof ReplicaInput.CheckRetention check) {
-      if (leading != null) {
-        leading.checkRetention(check.wallClockMs(), out);
+      if (role instanceof PartitionLeaderCore leading) {
+        leading.checkRetention(check.wallClockMs(), step);
       }
     } else if (input instanceof ReplicaInput.IsrAnswered answer) {
-      if (leading != null) {
-        leading.isrAnswered(answer.requestId(), answer.error(), answer.state(), now, out);
+      if (role instanceof PartitionLeaderCore leading) {
+        leading.isrAnswered(answer.requestId(), answer.error(), answer.state(), step);
       }
     } else if (input instanceof ReplicaInput.ViewChanged changed) {
-      viewChanged(changed.view(), now, out);
+      viewChanged(changed.view(), step);
     } else if (input instanceof ReplicaInput.LogRecovered recovered) {
-      recovered(recovered.log(), now, out);
+      recovered(recovered.log(), step);
     } else if (input instanceof ReplicaInput.LogFailed) {
-      end("the leader's disk failed; it is unknown whether the record was written", out);
+      end("the leader's disk failed; it is unknown whether the record was written", step);
     } else if (input instanceof ReplicaInput.Removed) {
-      end("the partition has moved; it is unknown whether the record was written", out);
+      end("the partition has moved; it is unknown whether the record was written", step);
     } else if (input instanceof ReplicaInput.TimePassed) {
-      timePassed(now, out);
+      timePassed(step);
     } else {
       throw new IllegalArgumentException("unknown input " + input);
     }
-    afterwards(now, out);
-    return out;
+    afterwards(step);
+    return step.effects();
   }
 
   /** Answers waiting readers of a follower when its high watermark has advanced. */
-  private void afterwards(long now, List<ReplicaEffect> out) {
-    if (leading != null) {
-      highWatermark = leading.leader().highWatermark();
-    } else if (following != null) {
-      highWatermark = following.highWatermark();
-      readers.answer(head(), highWatermark, writer.log(), now, out);
+  private void afterwards(Step step) {
+    if (role instanceof Active active) {
+      highWatermark = active.highWatermark();
+    }
+    if (role instanceof PartitionFollowerCore following) {
+      following.answerReaders(step);
     }
   }
 
-  private void recovered(LogState log, long now, List<ReplicaEffect> out) {
+  private void recovered(LogState log, Step step) {
     writer = new LogWriter(log);
     highWatermark = log.highWatermark();
-    nextCheckpoint = now + CHECKPOINT_INTERVAL_NANOS;
-    if (view != null) {
-      takeRole(now, out);
+    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
+    if (view != null && role != Idle.ENDED) {
+      takeRole(step);
     }
   }
 
-  private void persisted(LogState log, long now, List<ReplicaEffect> out) {
+  private void persisted(LogState log, Step step) {
     long endBefore = writer.log().endOffset();
-    LogEvent event = writer.persisted(log, out);
+    LogEvent event = writer.persisted(log, step);
     if (event instanceof LogTruncated) {
       truncatedRecords += endBefore - log.endOffset();
     }
-    if (roleIsDue) {
-      if (!writer.isBusy()) {
-        takeRole(now, out);
-      }
-    } else if (leading != null) {
-      leading.persisted(event, now, out);
-    } else if (following != null) {
-      following.persisted(now, out);
+    if (role instanceof Active active) {
+      active.persisted(event, step);
+    } else if (role == Idle.AWAITING_WRITE) {
+      takeRole(step);
     }
-    nextCheckpoint = now + CHECKPOINT_INTERVAL_NANOS;
+    nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
   }
 
-  private void end(String message, List<ReplicaEffect> out) {
-    endRole(ErrorCode.NOT_LEADER_OR_FOLLOWER, message, out);
-    ended = true;
+  private void end(String message, Step step) {
+    endRole(message, step);
+    role = Idle.ENDED;
   }
 
   /**
    * Ignores metadata with an older partition epoch. Metadata with the same leader epoch keeps the
    * role.
    */
-  private void viewChanged(PartitionView newer, long now, List<ReplicaEffect> out) {
+  private void viewChanged(PartitionView newer, Step step) {
     PartitionView older = view;
-    if (ended
+    if (role == Idle.ENDED
         || (older != null && newer.state().partitionEpoch() < older.state().partitionEpoch())) {
       return;
     }
@@ -158,132 +149,96 @@ public class ReplicaCore {
             && newer.state().leaderEpoch() == older.state().leaderEpoch()
             && newer.brokerEpoch() == older.brokerEpoch();
     if (!sameRole) {
-      endRole(
-          ErrorCode.NOT_LEADER_OR_FOLLOWER,
-          "the leadership has moved; it is unknown whether the record was written",
-          out);
+      endRole("the leadership has moved; it is unknown whether the record was written", step);
       writer.dropQueued();
-      takeRole(now, out);
-    } else if (leading != null) {
-      leading.viewChanged(newer, now, out);
-    } else if (following != null) {
-      throttleFollower(now);
+      takeRole(step);
+    } else if (role instanceof Active active) {
+      active.viewChanged(newer, step);
     }
-  }
-
-  /** Throttles only out-of-sync replicas, both on the sending and the receiving side. */
-  private void throttleFollower(long now) {
-    following.setInSync(view.state().isr().contains(self), throttle, now);
   }
 
   /** Releases the replica's turn to catch up, because its actor may end without further inputs. */
   public void close() {
-    if (following != null) {
-      following.end();
+    if (role instanceof PartitionFollowerCore following) {
+      following.releaseTurn();
     }
   }
 
-  private void endRole(ErrorCode error, String message, List<ReplicaEffect> out) {
-    if (leading != null) {
-      nextRequestId = Math.max(nextRequestId, leading.nextRequestId());
-      leading.end(error, message, out);
+  private void endRole(String message, Step step) {
+    refusedBatches = refusedBatches();
+    if (role instanceof Active active) {
+      nextRequestId = Math.max(nextRequestId, active.nextRequestId());
+      active.end(currentLeader(), message, step);
     }
-    if (following != null) {
-      nextRequestId = Math.max(nextRequestId, following.nextRequestId());
-      refusedBatches += following.badBatches();
-      following.end();
-      readers.end(FetchResponse.failed(error, leaderId(), leaderEpoch()), out);
-    }
-    leading = null;
-    following = null;
+    role = Idle.UNATTACHED;
   }
 
-  private void takeRole(long now, List<ReplicaEffect> out) {
-    roleIsDue = writer.isBusy();
-    if (roleIsDue) {
+  private void takeRole(Step step) {
+    if (writer.isBusy()) {
+      role = Idle.AWAITING_WRITE;
       return;
     }
     LogState log = writer.log();
     highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
     PartitionState state = view.state();
     if (state.leader() == self) {
-      leading =
+      PartitionLeaderCore leading =
           new PartitionLeaderCore(
               self,
               inSyncReplicas(view, nextRequestId),
               settings,
               writer,
-              new LeaderStart(highWatermark, now));
-      leading.start(out);
-      report("leading from offset " + log.endOffset(), out);
+              new LeaderStart(highWatermark, throttle.toFollowers(), step.now()));
+      role = leading;
+      leading.start(step);
+      report("leading from offset " + log.endOffset(), step);
     } else if (state.leader() != PartitionState.NO_LEADER) {
       Following who =
           new Following(
               partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
-      following = new FollowerCore(who, settings, writer, highWatermark, nextRequestId);
-      throttleFollower(now);
-      readers = new DelayedReads();
-      following.start(now, out);
-      report("following broker " + state.leader() + " from offset " + log.endOffset(), out);
+      PartitionFollowerCore following =
+          new PartitionFollowerCore(
+              new FollowerCore(who, settings, writer, highWatermark, nextRequestId),
+              writer,
+              throttle);
+      role = following;
+      following.start(view, step);
+      report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
+    } else {
+      role = Idle.UNATTACHED;
     }
   }
 
   /** The commit rule that this replica uses as a leader. */
   InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-    return new InSyncReplicas(self, led, settings, throttle.toFollowers(), firstRequestId);
+    return new InSyncReplicas(self, led, settings, firstRequestId);
   }
 
-  private static void report(String message, List<ReplicaEffect> out) {
-    out.add(new ReplicaEffect.Report(false, message));
+  private static void report(String message, Step step) {
+    step.add(new ReplicaEffect.Report(false, message));
   }
 
-  private void asked(ReplicaInput.Asked ask, long now, List<ReplicaEffect> out) {
+  private void asked(ReplicaInput.Asked ask, Step step) {
     ReplicaRequest<?> request = ask.request();
-    if (isLed(request.partition())) {
-      leading.asked(ask, now, out);
+    // The topic's ID counts too, because a topic that was created again is a different one.
+    if (role instanceof PartitionLeaderCore leading && request.partition().equals(partition)) {
+      leading.asked(ask, step);
       return;
     }
     ErrorCode error = checkAsNonLeader(request.partition(), request.leaderEpoch());
     if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER
-        && following != null
+        && role instanceof PartitionFollowerCore following
         && request instanceof FetchRequest fetch
         && !fetch.isFromReplica()) {
-      following.readerAsked(now);
-      readers.fetch(ask.token(), fetch, head(), highWatermark, writer.log(), now, out);
+      following.read(ask.token(), fetch, step);
       return;
     }
     String reason = "broker " + self + " is not the leader of this partition; nothing was written";
-    out.add(new Answer(ask.token(), request.refused(error, currentLeader(), reason)));
-  }
-
-  private void answered(
-      long requestId, ReplicaResponse response, long now, List<ReplicaEffect> out) {
-    if (response instanceof FetchResponse fetched) {
-      if (following != null) {
-        following.fetchAnswered(requestId, fetched, now, out);
-      }
-    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
-      if (following != null) {
-        following.offsetsForLeaderEpochAnswered(requestId, end, now, out);
-      } else if (leading != null) {
-        leading.offsetsForLeaderEpochAnswered(requestId, end, now, out);
-      }
-    } else {
-      throw new IllegalArgumentException("unexpected answer " + response);
-    }
-  }
-
-  private FetchResponse head() {
-    return FetchResponse.of(highWatermark, writer.log().startOffset(), leaderId(), leaderEpoch());
+    step.answer(ask.token(), request.refused(error, currentLeader(), reason));
   }
 
   private CurrentLeader currentLeader() {
     return new CurrentLeader(leaderId(), leaderEpoch());
-  }
-
-  /** Compares the topic's ID too, because a topic that was created again is a different one. */
-  private boolean isLed(PartitionId asked) {
-    return leading != null && asked.equals(partition);
   }
 
   /**
@@ -302,39 +257,32 @@ public class ReplicaCore {
         : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  private void timePassed(long now, List<ReplicaEffect> out) {
-    if (leading != null) {
-      leading.timePassed(now, out);
-    } else if (following != null) {
-      following.timePassed(now, out);
+  private void timePassed(Step step) {
+    if (role instanceof Active active) {
+      active.timePassed(step);
     }
-    if (isCheckpointDue() && now >= nextCheckpoint && !writer.isBusy()) {
-      writer.write(new HighWatermarkCheckpointed(highWatermark), out);
+    if (isCheckpointDue() && step.now() >= nextCheckpoint && !writer.isBusy()) {
+      writer.write(new HighWatermarkCheckpointed(highWatermark), step);
     }
   }
 
   private boolean isCheckpointDue() {
-    return (leading != null || following != null) && highWatermark != writer.log().highWatermark();
+    return role instanceof Active && highWatermark != writer.log().highWatermark();
   }
 
   /** When {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
   public long nextDeadline(long now) {
-    long next = Long.MAX_VALUE;
-    if (leading != null) {
-      next = leading.nextDeadline(now);
-    } else if (following != null) {
-      next = Math.min(following.nextDeadline(), readers.nextDeadline());
-    }
+    long next = role instanceof Active active ? active.nextDeadline(now) : Long.MAX_VALUE;
     return isCheckpointDue() && !writer.isBusy() ? Math.min(next, nextCheckpoint) : next;
   }
 
   public boolean isLeader() {
-    return leading != null && leading.leader().isStarted();
+    return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
   }
 
   /** Null while this replica is not the leader. */
   PartitionLeaderCore leading() {
-    return leading;
+    return role instanceof PartitionLeaderCore leading ? leading : null;
   }
 
   /** The durable log; null until it is recovered. */
@@ -356,7 +304,8 @@ public class ReplicaCore {
    * misplaced.
    */
   public long refusedBatches() {
-    return refusedBatches + (following == null ? 0 : following.badBatches());
+    return refusedBatches
+        + (role instanceof PartitionFollowerCore following ? following.badBatches() : 0);
   }
 
   /** −1 until the first metadata has arrived. */

@@ -30,10 +30,10 @@ public record ReplicaSettings(
    * Minimum interval between two answers that contain only a newer high watermark. Without it,
    * these answers would double the number of messages under light load.
    */
-  static final long HW_TELL_INTERVAL_NANOS = 100_000_000;
+  static final long HIGH_WATERMARK_INTERVAL_NANOS = 100_000_000;
 
   /** The same interval for a follower that may have readers. */
-  static final long HW_TELL_READERS_INTERVAL_NANOS = 5_000_000;
+  static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = 5_000_000;
 
   static final long NANOS_PER_MS = 1_000_000;
 

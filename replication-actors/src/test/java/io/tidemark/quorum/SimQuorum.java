@@ -52,7 +52,7 @@ public final class SimQuorum {
     Roles roles =
         new Roles(me, settings) {
           @Override
-          boolean isReachable(int named, Step step) {
+          boolean isReachable(int named, QuorumStep step) {
             return true;
           }
         };

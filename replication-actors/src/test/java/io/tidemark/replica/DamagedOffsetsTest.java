@@ -14,7 +14,6 @@ import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.replica.ReplicaEffect.Report;
 import io.tidemark.replica.ReplicaEffect.Send;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,7 +29,8 @@ class DamagedOffsetsTest {
           new LogWriter(logWithOneRecord()),
           1,
           0);
-  private final List<ReplicaEffect> effects = new ArrayList<>();
+  private final Step step = new Step(0);
+  private final List<ReplicaEffect> effects = step.effects();
   private long asked;
 
   private static LogState logWithOneRecord() {
@@ -41,20 +41,21 @@ class DamagedOffsetsTest {
 
   @BeforeEach
   void fetch() {
-    follower.start(0, effects);
+    follower.start(step);
     asked = assertInstanceOf(Send.class, effects.remove(0)).requestId();
   }
 
   private void assertRefused() {
     assertEquals(1, effects.size(), effects.toString());
     assertInstanceOf(Report.class, effects.remove(0));
-    follower.timePassed(follower.nextDeadline(), effects);
-    assertInstanceOf(Send.class, effects.get(0));
+    Step later = new Step(follower.nextDeadline());
+    follower.timePassed(later);
+    assertInstanceOf(Send.class, later.effects().get(0));
   }
 
   @Test
   void a_log_start_offset_above_the_high_watermark_is_not_taken() {
-    follower.fetchAnswered(asked, FetchResponse.of(1, FAR, 2, 4), 0, effects);
+    follower.fetchAnswered(asked, FetchResponse.of(1, FAR, 2, 4), step);
 
     assertRefused();
   }
@@ -62,11 +63,11 @@ class DamagedOffsetsTest {
   @Test
   void a_log_start_offset_above_the_log_end_offset_is_not_taken() {
     FetchResponse outOfRange = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4);
-    follower.fetchAnswered(asked, outOfRange, 0, effects);
+    follower.fetchAnswered(asked, outOfRange, step);
     long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
 
     follower.offsetsForLeaderEpochAnswered(
-        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 1, FAR, 1), 0, effects);
+        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 1, FAR, 1), step);
 
     assertRefused();
   }

@@ -275,11 +275,11 @@ final class ReplicaScenario {
   }
 
   private void answered(int from, long token, ReplicaResponse response) {
-    Asker asker = pendingRequests.remove(token);
-    if (asker == null) {
+    Asker caller = pendingRequests.remove(token);
+    if (caller == null) {
       answers.put(token, response);
     } else {
-      transmit(from, asker.replica(), new ReplicaInput.Answered(asker.requestId(), response));
+      transmit(from, caller.replica(), new ReplicaInput.Answered(caller.requestId(), response));
     }
   }
 

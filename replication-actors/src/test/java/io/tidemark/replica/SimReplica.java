@@ -31,7 +31,7 @@ public final class SimReplica {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
       InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, throttle.toFollowers(), firstRequestId) {
+        return new InSyncReplicas(self, led, settings, firstRequestId) {
           @Override
           long joinsFrom(LeaderCore leader) {
             return 0;
@@ -47,7 +47,7 @@ public final class SimReplica {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
       InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, throttle.toFollowers(), firstRequestId) {
+        return new InSyncReplicas(self, led, settings, firstRequestId) {
           @Override
           boolean isInMaximalIsr(int replica) {
             return contains(replica);
@@ -63,7 +63,7 @@ public final class SimReplica {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
       InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, throttle.toFollowers(), firstRequestId) {
+        return new InSyncReplicas(self, led, settings, firstRequestId) {
           @Override
           PartitionState answered(long id, ErrorCode error, PartitionState state, long now) {
             PartitionState accepted = super.answered(id, error, state, now);
@@ -83,7 +83,7 @@ public final class SimReplica {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
       InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, throttle.toFollowers(), firstRequestId) {
+        return new InSyncReplicas(self, led, settings, firstRequestId) {
           @Override
           Set<Integer> electable() {
             return Set.of();
@@ -99,7 +99,7 @@ public final class SimReplica {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
       InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, throttle.toFollowers(), firstRequestId) {
+        return new InSyncReplicas(self, led, settings, firstRequestId) {
           @Override
           public boolean isComplete(int replica) {
             return true;

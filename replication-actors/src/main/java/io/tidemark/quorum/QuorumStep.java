@@ -2,17 +2,18 @@ package io.tidemark.quorum;
 
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replica.Step;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** The processing of one input: its time, its random numbers and its effects. */
-final class Step {
+final class QuorumStep {
   private final long now;
   private final List<QuorumEffect> effects = new ArrayList<>();
   private long entropy;
 
-  Step(long now, long entropy) {
+  QuorumStep(long now, long entropy) {
     this.now = now;
     this.entropy = entropy;
   }
@@ -29,10 +30,10 @@ final class Step {
     return effects;
   }
 
-  void replicate(Consumer<List<ReplicaEffect>> work) {
-    List<ReplicaEffect> out = new ArrayList<>();
+  void replicate(Consumer<Step> work) {
+    Step out = new Step(now);
     work.accept(out);
-    out.forEach(effect -> add(new QuorumEffect.Replicate(effect)));
+    out.effects().forEach(effect -> add(new QuorumEffect.Replicate(effect)));
   }
 
   void answer(long token, ReplicaResponse response) {

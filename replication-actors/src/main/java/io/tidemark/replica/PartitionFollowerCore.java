@@ -1,0 +1,106 @@
+package io.tidemark.replica;
+
+import io.tidemark.log.LogEvent;
+import io.tidemark.protocol.ErrorCode;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
+import io.tidemark.protocol.ReplicaResponse;
+
+/**
+ * Follows a partition's leader during one epoch: {@link FollowerCore} with a throttle, and with
+ * readers of its own (KIP-392).
+ */
+final class PartitionFollowerCore implements Role.Active {
+  private final FollowerCore follower;
+  private final LogWriter writer;
+  private final Throttle throttle;
+  private final DelayedReads readers = new DelayedReads();
+
+  PartitionFollowerCore(FollowerCore follower, LogWriter writer, Throttle throttle) {
+    this.follower = follower;
+    this.writer = writer;
+    this.throttle = throttle;
+  }
+
+  void start(PartitionView view, Step step) {
+    viewChanged(view, step);
+    follower.start(step);
+  }
+
+  void read(long token, FetchRequest request, Step step) {
+    follower.readerAsked(step.now());
+    readers.fetch(token, request, head(), writer.log(), step);
+  }
+
+  /** Answers the readers for whom the high watermark has advanced, or whose time is up. */
+  void answerReaders(Step step) {
+    readers.answer(head(), writer.log(), step);
+  }
+
+  private FetchResponse head() {
+    FollowerCore.Following who = follower.following();
+    return FetchResponse.of(
+        highWatermark(), writer.log().startOffset(), who.leader(), who.leaderEpoch());
+  }
+
+  @Override
+  public void answered(long requestId, ReplicaResponse response, Step step) {
+    if (response instanceof FetchResponse fetched) {
+      follower.fetchAnswered(requestId, fetched, step);
+    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
+      follower.offsetsForLeaderEpochAnswered(requestId, end, step);
+    } else {
+      throw new IllegalArgumentException("unexpected answer " + response);
+    }
+  }
+
+  @Override
+  public void persisted(LogEvent event, Step step) {
+    follower.persisted(step);
+  }
+
+  @Override
+  public void viewChanged(PartitionView newer, Step step) {
+    follower.setInSync(
+        newer.state().isr().contains(follower.following().self()), throttle, step.now());
+  }
+
+  @Override
+  public void timePassed(Step step) {
+    follower.timePassed(step);
+  }
+
+  @Override
+  public long nextDeadline(long now) {
+    return Math.min(follower.nextDeadline(), readers.nextDeadline());
+  }
+
+  @Override
+  public long highWatermark() {
+    return follower.highWatermark();
+  }
+
+  @Override
+  public long nextRequestId() {
+    return follower.nextRequestId();
+  }
+
+  long badBatches() {
+    return follower.badBatches();
+  }
+
+  /** Lets other replicas of the node catch up. */
+  void releaseTurn() {
+    follower.end();
+  }
+
+  @Override
+  public void end(CurrentLeader next, String reason, Step step) {
+    releaseTurn();
+    readers.end(
+        FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, next.leaderId(), next.leaderEpoch()),
+        step);
+  }
+}
