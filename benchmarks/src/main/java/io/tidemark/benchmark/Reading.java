@@ -60,7 +60,7 @@ final class Reading {
     // One write in flight, as a replica has it.
     for (long i = 0; i < batches; i++) {
       long left = batches - i;
-      log.tell(new PartitionLog.Persist(i, new LogEvent.BatchesAppended(batch(i), 0)));
+      log.tell(new PartitionLog.Persist(new LogEvent.BatchesAppended(batch(i), 0)));
       while (written.getCount() > left - 1) {
         TimeUnit.MICROSECONDS.sleep(100);
       }

@@ -27,6 +27,6 @@ public class FetchedBatchBenchmark extends Piece {
   /** Returns how many bytes are good. */
   @Benchmark
   public int check() {
-    return Truncation.check(LogState.EMPTY, fetched, 1).good().remaining();
+    return Truncation.check(LogState.EMPTY, fetched, 1).good().buffer().remaining();
   }
 }

@@ -40,7 +40,7 @@ public final class StoppedNodeLog {
                   "tidemark.log-snapshot-store",
                   notices.ref()));
       LogState recovered = notices.expectMessageClass(PartitionLog.Recovered.class).state();
-      log.tell(new PartitionLog.Persist(0, event.apply(recovered)));
+      log.tell(new PartitionLog.Persist(event.apply(recovered)));
       return notices.expectMessageClass(PartitionLog.Persisted.class).state();
     } finally {
       kit.shutdownTestKit();

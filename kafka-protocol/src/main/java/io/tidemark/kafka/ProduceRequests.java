@@ -100,9 +100,7 @@ final class ProduceRequests {
         writes.add(new Write(id, batch, error, partition));
       }
     }
-    // The leader caches the batch. A single batch is cached as it came. One of several is copied,
-    // because it would keep the whole request in memory.
-    boolean isOwned = writes.size() == 1;
+
     Countdown answers = new Countdown(writes.size(), done);
     for (Write write : writes) {
       if (write.error() != Errors.NONE) {
@@ -113,7 +111,7 @@ final class ProduceRequests {
       broker.ask(
           caller,
           new io.tidemark.protocol.ProduceRequest(
-              write.partition(), -1, acksOf(request), write.batch(), isOwned),
+              write.partition(), -1, acksOf(request), write.batch()),
           written -> {
             put(written, request.version(), write.response());
             answers.answered();

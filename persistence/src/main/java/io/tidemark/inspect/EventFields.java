@@ -16,7 +16,6 @@ import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -95,7 +94,7 @@ final class EventFields {
    */
   private static List<RecordBatch> batchesOf(BatchesAppended event) {
     try {
-      return RecordBatches.list(event.batches().duplicate());
+      return event.content().list();
     } catch (CorruptRecordException e) {
       return List.of();
     }

@@ -9,7 +9,6 @@ import io.tidemark.log.LogSerializer;
 import io.tidemark.log.LogState;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +52,7 @@ final class LogFold {
     try {
       event = (LogEvent) LogSerializer.read(entry.payload().duplicate(), entry.manifest());
       if (event instanceof BatchesAppended appended) {
-        RecordBatches.list(appended.batches().duplicate()).forEach(RecordBatch::validate);
+        appended.content().list().forEach(RecordBatch::validate);
       }
       if (!broken) {
         follow(event, entry.sequenceNr());

@@ -3,7 +3,6 @@ package io.tidemark.log;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -173,7 +172,7 @@ public final class BatchReader {
     if (!known || !(LogEventCodec.decode(payload) instanceof BatchesAppended appended)) {
       return List.of();
     }
-    return RecordBatches.list(appended.batches().duplicate()).stream()
+    return appended.content().list().stream()
         .filter(batch -> log.layout().cuts().isLive(batch.baseOffset(), sequenceNr))
         .toList();
   }

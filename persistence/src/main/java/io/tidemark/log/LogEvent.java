@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.record.ParsedBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -20,23 +21,31 @@ public sealed interface LogEvent {
    * Whole v2 record batches that were appended, with their offsets and epochs set. A batch and its
    * epoch entry are in the same event, so no crash can separate them.
    *
-   * @param batches must never be written to; read it through {@link ByteBuffer#duplicate()}
    * @param highWatermark the high watermark that this replica knew at the write; this checkpoint
    *     needs no extra write
    * @param appendedAt time on this replica's clock, ms since the epoch; {@link #UNKNOWN} when it
    *     was not recorded
    */
-  record BatchesAppended(ByteBuffer batches, long highWatermark, long appendedAt)
+  record BatchesAppended(ParsedBatches content, long highWatermark, long appendedAt)
       implements LogEvent {
     public static final long UNKNOWN = -1;
 
     public BatchesAppended(ByteBuffer batches, long highWatermark) {
-      this(batches, highWatermark, UNKNOWN);
+      this(new ParsedBatches(batches), highWatermark);
+    }
+
+    public BatchesAppended(ParsedBatches content, long highWatermark) {
+      this(content, highWatermark, UNKNOWN);
+    }
+
+    /** The bytes of all batches; read them through {@link ByteBuffer#duplicate()}. */
+    public ByteBuffer batches() {
+      return content.buffer();
     }
 
     @Override
     public BatchesAppended at(long wallClockMs) {
-      return new BatchesAppended(batches, highWatermark, wallClockMs);
+      return new BatchesAppended(content, highWatermark, wallClockMs);
     }
   }
 

@@ -15,8 +15,8 @@ import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.record.Checksums;
 import io.tidemark.record.Fields;
 import io.tidemark.record.NewerVersionException;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +43,7 @@ public final class LogEventCodec {
   private static final byte SNAPSHOT_TAKEN = 9;
   private static final byte SNAPSHOT_INSTALLED = 10;
 
-  private static final ByteBuffer NO_BATCHES = ByteBuffer.allocate(0);
+  private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
   /** Version, kind and the length of the fields. */
   private static final int HEAD = 2 + 4;
@@ -115,7 +115,7 @@ public final class LogEventCodec {
     int crc = 0;
     int summedTo = from;
     int at = to - event.batches().remaining();
-    for (RecordBatch batch : RecordBatches.list(event.batches())) {
+    for (RecordBatch batch : event.content().list()) {
       if (batch.sizeInBytes() >= Checksums.WORTH_JOINING) {
         int covered = batch.coveredBytes();
         int body = at + batch.sizeInBytes() - covered;
@@ -139,7 +139,8 @@ public final class LogEventCodec {
       byte kind = in.get();
       LogEvent event = Fields.read(in, fields -> read(kind, fields));
       return event instanceof BatchesAppended head
-          ? new BatchesAppended(in.slice(), head.highWatermark(), head.appendedAt())
+          ? new BatchesAppended(
+              new ParsedBatches(in.slice()), head.highWatermark(), head.appendedAt())
           : event;
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log event ends too early", e);

@@ -13,7 +13,6 @@ import io.tidemark.log.LogEvent.VoteRecorded;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.util.List;
 
 /**
@@ -191,7 +190,7 @@ public record LogState(
     LeaderEpochs newEpochs = epochs;
     ProducerStates newProducers = producers;
     VoterSets newVoters = quorum.voterSets();
-    List<RecordBatch> batches = RecordBatches.list(event.batches().duplicate());
+    List<RecordBatch> batches = event.content().list();
     require(!batches.isEmpty(), event);
     for (RecordBatch batch : batches) {
       boolean firstOfEmptyLog =

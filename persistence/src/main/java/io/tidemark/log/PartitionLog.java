@@ -39,12 +39,8 @@ public final class PartitionLog
 
   public sealed interface Command {}
 
-  /**
-   * Writes one event.
-   *
-   * @param token returned in {@link Persisted}
-   */
-  public record Persist(long token, LogEvent event) implements Command {}
+  /** Writes one event. */
+  public record Persist(LogEvent event) implements Command {}
 
   /**
    * Empties the log, so that it starts again at offset 0, and frees its disk space. Sends {@link
@@ -77,7 +73,7 @@ public final class PartitionLog
   public record Recovered(LogState state) implements Notice {}
 
   /** The event is as durable as the flush policy guarantees, and {@code state} includes it. */
-  public record Persisted(long token, LogState state) implements Notice {}
+  public record Persisted(LogState state) implements Notice {}
 
   /** All of the log's records are deleted from the disk. */
   public record Erased() implements Notice {}
@@ -168,8 +164,7 @@ public final class PartitionLog
             (state, command) ->
                 Effect()
                     .persist(command.event().at(System.currentTimeMillis()))
-                    .thenRun(
-                        (LogState written) -> owner.tell(new Persisted(command.token(), written))))
+                    .thenRun((LogState written) -> owner.tell(new Persisted(written))))
         .onCommand(
             TakeSecondSnapshot.class,
             (state, command) -> {

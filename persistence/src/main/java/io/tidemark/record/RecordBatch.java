@@ -226,6 +226,14 @@ public final class RecordBatch {
         .asReadOnlyBuffer();
   }
 
+  /** Appends this batch to the buffer with a new offset and epoch, and returns the copy. */
+  RecordBatch copyTo(ByteBuffer target, long baseOffset, int leaderEpoch) {
+    checkDelta();
+    ByteBuffer copy = target.slice(target.position(), sizeInBytes());
+    target.put(bytes.duplicate());
+    return new RecordBatch(copy.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch));
+  }
+
   /** Returns the records. A compressed batch may take at most 64 MiB after decompression. */
   public List<Record> records() {
     return records(DEFAULT_MAX_DECOMPRESSED_BYTES);
@@ -289,7 +297,7 @@ public final class RecordBatch {
   }
 
   /** Checks the only value that setting the offsets depends on. */
-  void checkDelta() {
+  private void checkDelta() {
     if (lastOffsetDelta() < 0) {
       throw corrupt("negative last offset delta %d".formatted(lastOffsetDelta()));
     }

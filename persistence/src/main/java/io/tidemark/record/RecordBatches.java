@@ -67,13 +67,13 @@ public final class RecordBatches {
   }
 
   /**
-   * Validates a producer's batches before the leader appends them.
+   * Parses and validates a producer's batches before the leader appends them.
    *
    * @param maxRecordBatchBytes the topic's maximum batch size in bytes
    * @throws RecordTooLargeException if a batch is larger
    * @throws CorruptRecordException if a producer must not send such a batch
    */
-  public static void validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
+  public static List<RecordBatch> validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
     List<RecordBatch> produced = list(batches);
     if (produced.isEmpty()) {
       throw new CorruptRecordException("the request has no batches");
@@ -88,40 +88,12 @@ public final class RecordBatches {
       checkProducedHeader(batch);
       checkProducedRecords(batch);
     }
+    return produced;
   }
 
-  /**
-   * Returns a copy with consecutive offsets and the leader's epoch. The checksum covers neither, so
-   * the leader need not compute it again.
-   */
+  /** Like {@link ParsedBatches#stamp}, for batches that are not parsed yet. */
   public static ByteBuffer stamp(ByteBuffer batches, long baseOffset, int leaderEpoch) {
-    ByteBuffer stamped = ByteBuffer.allocate(batches.remaining());
-    stamp(batches, baseOffset, leaderEpoch, stamped);
-    return stamped.flip();
-  }
-
-  /** Writes the same result into a heap buffer with enough space. */
-  public static void stamp(
-      ByteBuffer batches, long baseOffset, int leaderEpoch, ByteBuffer stamped) {
-    int position = stamped.position();
-    stamped.put(batches.duplicate());
-    stampInPlace(stamped.duplicate().flip().position(position), baseOffset, leaderEpoch);
-  }
-
-  /**
-   * Sets the offsets and the epoch without a copy. The caller must own the bytes between position
-   * and limit.
-   */
-  public static void stampInPlace(ByteBuffer batches, long baseOffset, int leaderEpoch) {
-    int position = batches.position();
-    long nextOffset = baseOffset;
-    for (RecordBatch batch : list(batches)) {
-      batch.checkDelta();
-      batches.putLong(position + BatchLayout.BASE_OFFSET, nextOffset);
-      batches.putInt(position + BatchLayout.LEADER_EPOCH, leaderEpoch);
-      nextOffset = Math.addExact(nextOffset, batch.lastOffsetDelta() + 1L);
-      position += batch.sizeInBytes();
-    }
+    return ParsedBatches.stamp(list(batches), baseOffset, leaderEpoch).buffer();
   }
 
   private static void checkProducedHeader(RecordBatch batch) {

@@ -103,7 +103,7 @@ class FrozenStorageTest {
         (kit, log, owner) -> {
           owner.receiveMessage();
           for (LogEvent event : EVENTS) {
-            log.tell(new PartitionLog.Persist(0, event));
+            log.tell(new PartitionLog.Persist(event));
             owner.receiveMessage();
           }
           return null;

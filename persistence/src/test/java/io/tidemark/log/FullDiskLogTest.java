@@ -71,7 +71,7 @@ class FullDiskLogTest {
   }
 
   private void persist(LogEvent event) {
-    log.tell(new PartitionLog.Persist(0, event));
+    log.tell(new PartitionLog.Persist(event));
     state = owner.expectMessageClass(Persisted.class, SOON).state();
   }
 

@@ -36,7 +36,7 @@ class LogCodecTest {
   static Stream<Arguments> frozen() {
     return Stream.of(
         Arguments.of(
-            new BatchesAppended(LogFixtures.batch(3, 5, 1), 4, 6),
+            new BatchesAppended(LogFixtures.batch(3, 5, 1), 4).at(6),
             "01"
                 + "01"
                 + "00000010"

@@ -63,9 +63,9 @@ class PartitionLogTest {
       ActorRef<PartitionLog.Command> log, TestProbe<PartitionLog.Notice> owner, LogState state) {
 
     LogState persist(LogEvent event) {
-      log.tell(new PartitionLog.Persist(5, event));
+      log.tell(new PartitionLog.Persist(event));
       PartitionLog.Persisted done = owner.expectMessageClass(PartitionLog.Persisted.class);
-      assertEquals(5, done.token());
+
       return done.state();
     }
   }

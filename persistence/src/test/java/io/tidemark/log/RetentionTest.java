@@ -35,7 +35,7 @@ class RetentionTest {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, bytes);
     builder.append(timestamp, null, ByteBuffer.allocate(bytes), List.of());
     long end = log.state().endOffset();
-    log.add(new BatchesAppended(builder.build(end, 1), end, appendedAt));
+    log.add(new BatchesAppended(builder.build(end, 1), end).at(appendedAt));
   }
 
   private void appendAll(long... timestamps) {

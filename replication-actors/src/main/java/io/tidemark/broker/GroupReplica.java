@@ -249,9 +249,7 @@ final class GroupReplica {
           List.of());
     }
     awaited = REQUESTS.incrementAndGet();
-    ask(
-        awaited,
-        new ProduceRequest(id, core.epoch(), ProduceRequest.Acks.ALL, batch.build(0, -1), true));
+    ask(awaited, new ProduceRequest(id, core.epoch(), ProduceRequest.Acks.ALL, batch.build(0, -1)));
   }
 
   private void read(long offset) {

@@ -9,22 +9,18 @@ import java.nio.ByteBuffer;
  * @param leaderEpoch the only leader epoch in which the records may be written; −1 for any. A
  *     coordinator sets it, because its decisions are valid only in their epoch
  * @param acks the condition for the answer
- * @param batches whole v2 batches with base offset 0
- * @param isOwned whether the leader may modify the batches directly, as after receiving them over a
- *     connection; otherwise it modifies a copy
+ * @param batches whole v2 batches with base offset 0; the leader copies them
  */
-public record ProduceRequest(
-    PartitionId partition, int leaderEpoch, Acks acks, ByteBuffer batches, boolean isOwned)
+public record ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, ByteBuffer batches)
     implements ReplicaRequest<ProduceResponse> {
 
-  /** A request for any epoch whose sender keeps the batches, so that it can retry. */
+  /** A request for any epoch. */
   public ProduceRequest(PartitionId partition, Acks acks, ByteBuffer batches) {
-    this(partition, -1, acks, batches, false);
+    this(partition, -1, acks, batches);
   }
 
-  /** Returns the same request with batches that the leader may modify. */
-  public ProduceRequest owning(ByteBuffer own) {
-    return new ProduceRequest(partition, leaderEpoch, acks, own, true);
+  public ProduceRequest withBatches(ByteBuffer others) {
+    return new ProduceRequest(partition, leaderEpoch, acks, others);
   }
 
   @Override

@@ -1,12 +1,11 @@
 package io.tidemark.quorum;
 
 import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.record.RecordBatch;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.GatheredBatches;
 import io.tidemark.replica.LogWriter;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * A leader's appends. They are collected while the disk is busy, then stamped with their offsets
@@ -15,31 +14,22 @@ import java.util.List;
 final class Appends {
   private final LogWriter writer;
   private final GatheredBatches gathered;
-  private long endOffset;
 
   /**
    * @param endOffset offset of the first append, after everything that the writer already has
    */
   Appends(int epoch, LogWriter writer, long endOffset) {
     this.writer = writer;
-    this.gathered = new GatheredBatches(epoch);
-    this.endOffset = endOffset;
+    this.gathered = new GatheredBatches(epoch, endOffset);
   }
 
   /** The log end offset including all appends, durable or not. */
   long endOffset() {
-    return endOffset;
+    return gathered.endOffset();
   }
 
   void append(ByteBuffer batches, long highWatermark, QuorumStep step) {
-    List<RecordBatch> all = RecordBatches.list(batches.duplicate());
-    if (all.isEmpty()) {
-      return;
-    }
-    gathered.add(batches, false, endOffset);
-    for (RecordBatch batch : all) {
-      endOffset += batch.lastOffsetDelta() + 1L;
-    }
+    RecordBatches.list(batches).forEach(gathered::add);
     flush(highWatermark, step);
   }
 
@@ -51,7 +41,7 @@ final class Appends {
     if (writer.isBusy() || gathered.isEmpty()) {
       return;
     }
-    ByteBuffer event = gathered.take();
+    ParsedBatches event = gathered.take();
     step.replicate(out -> writer.write(new BatchesAppended(event, highWatermark), out));
   }
 }

@@ -220,9 +220,9 @@ public final class FollowerCore {
               "rejected records from broker %d in epoch %d: %s"
                   .formatted(who.leader(), who.leaderEpoch(), checked.problem())));
     }
-    if (checked.good().hasRemaining()) {
+    if (!checked.good().list().isEmpty()) {
       waitMs = settings.fetchMaxWaitMs();
-      write(new BatchesAppended(checked.good().slice(), knownCommitted(checked)), step);
+      write(new BatchesAppended(checked.good(), knownCommitted(checked)), step);
       if (checked.problem() == null) {
         fetchAhead(step);
       }
@@ -239,7 +239,7 @@ public final class FollowerCore {
   }
 
   private long knownCommitted(Truncation.Checked checked) {
-    List<RecordBatch> batches = Truncation.batches(checked.good());
+    List<RecordBatch> batches = checked.good().list();
     long end = batches.get(batches.size() - 1).nextOffset();
     return Math.max(writer.log().startOffset(), Math.min(leaderHighWatermark, end));
   }

@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
-import io.tidemark.record.RecordBatches;
-import java.nio.ByteBuffer;
+import io.tidemark.record.ParsedBatches;
+import io.tidemark.record.RecordBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * Batches that wait for the disk, in order. All batches that arrive during a write become one
- * event. They get their offsets while they are copied into it, so each is copied once and they are
- * contiguous. A single batch that the leader owns is not copied.
+ * event. They get their offsets while they are copied into it, so their senders' bytes never
+ * change.
  */
 public final class GatheredBatches {
   /**
@@ -18,51 +18,51 @@ public final class GatheredBatches {
    */
   private static final int MAX_EVENT_BYTES = 1 << 20;
 
-  private record Waiting(ByteBuffer batches, boolean isOwned, long baseOffset) {}
-
   private final int leaderEpoch;
-  private final Deque<Waiting> waiting = new ArrayDeque<>();
+  private final Deque<RecordBatch> waiting = new ArrayDeque<>();
 
-  public GatheredBatches(int leaderEpoch) {
+  /** The offset of the first waiting batch. */
+  private long baseOffset;
+
+  private long endOffset;
+
+  /**
+   * @param endOffset the offset of the first batch that will be added
+   */
+  public GatheredBatches(int leaderEpoch, long endOffset) {
     this.leaderEpoch = leaderEpoch;
+    this.baseOffset = endOffset;
+    this.endOffset = endOffset;
+  }
+
+  /** The offset of the next batch that will be added. */
+  public long endOffset() {
+    return endOffset;
   }
 
   /**
-   * @param batches validated batches, which nobody else modifies
-   * @param isOwned whether the batches may be modified here; otherwise they are only read
-   * @param baseOffset offset of the first batch
+   * @param batch a validated batch, which nobody modifies
    */
-  public void add(ByteBuffer batches, boolean isOwned, long baseOffset) {
-    waiting.add(new Waiting(batches, isOwned, baseOffset));
+  public void add(RecordBatch batch) {
+    waiting.add(batch);
+    endOffset += batch.lastOffsetDelta() + 1L;
   }
 
   public boolean isEmpty() {
     return waiting.isEmpty();
   }
 
-  /** Returns the batches for the next event. */
-  public ByteBuffer take() {
-    List<Waiting> parts = new ArrayList<>();
+  /** Returns the batches for the next event. At least one must be waiting. */
+  public ParsedBatches take() {
+    List<RecordBatch> parts = new ArrayList<>();
     int bytes = 0;
     while (!waiting.isEmpty()
-        && (bytes == 0 || bytes + waiting.peek().batches().remaining() <= MAX_EVENT_BYTES)) {
-      Waiting part = waiting.poll();
-      bytes += part.batches().remaining();
-      parts.add(part);
+        && (bytes == 0 || bytes + waiting.peek().sizeInBytes() <= MAX_EVENT_BYTES)) {
+      bytes += waiting.peek().sizeInBytes();
+      parts.add(waiting.poll());
     }
-    if (parts.size() == 1 && parts.get(0).isOwned()) {
-      ByteBuffer own = parts.get(0).batches();
-      RecordBatches.stampInPlace(own, parts.get(0).baseOffset(), leaderEpoch);
-      return own;
-    }
-    ByteBuffer event = ByteBuffer.allocate(bytes);
-    for (Waiting part : parts) {
-      RecordBatches.stamp(part.batches(), part.baseOffset(), leaderEpoch, event);
-    }
-    return event.flip();
-  }
-
-  void clear() {
-    waiting.clear();
+    ParsedBatches event = ParsedBatches.stamp(parts, baseOffset, leaderEpoch);
+    baseOffset = event.list().get(parts.size() - 1).nextOffset();
+    return event;
   }
 }

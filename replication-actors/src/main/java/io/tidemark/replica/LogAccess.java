@@ -77,7 +77,7 @@ public final class LogAccess {
 
   public void persist(LogEvent event) {
     writing = event;
-    writer.tell(new PartitionLog.Persist(0, event));
+    writer.tell(new PartitionLog.Persist(event));
   }
 
   /** Deletes all data; {@link PartitionLog.Erased} follows when that is done. */
@@ -89,7 +89,7 @@ public final class LogAccess {
   /** The event in flight is durable, so its records can be read. */
   public void persisted(LogState state) {
     if (writing instanceof LogEvent.BatchesAppended appended) {
-      cache.append(appended.batches(), System.nanoTime());
+      cache.append(appended.content().list(), System.nanoTime());
     } else if (writing instanceof LogEvent.LogTruncated) {
       cache.truncate(state.endOffset());
     } else if (writing instanceof LogEvent.LogRestarted

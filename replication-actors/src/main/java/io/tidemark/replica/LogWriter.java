@@ -47,7 +47,7 @@ public final class LogWriter {
   ByteBuffer inFlight(long from, int maxBytes) {
     List<RecordBatch> found = new ArrayList<>();
     int bytes = 0;
-    for (RecordBatch batch : RecordBatches.list(((BatchesAppended) inFlight).batches())) {
+    for (RecordBatch batch : ((BatchesAppended) inFlight).content().list()) {
       if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
         break;
       }

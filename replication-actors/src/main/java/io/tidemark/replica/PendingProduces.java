@@ -13,7 +13,6 @@ import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordTooLargeException;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -40,18 +39,16 @@ final class PendingProduces {
   private final Deque<Waiting> forLeader = new ArrayDeque<>();
   private final Deque<Waiting> forAll = new ArrayDeque<>();
   private ProducerStates producers;
-  private long endOffset;
+
   private int pendingBytes;
-  private int inFlightBytes;
 
   PendingProduces(int self, int leaderEpoch, ReplicaSettings settings, LogWriter writer) {
     this.self = self;
     this.leaderEpoch = leaderEpoch;
-    this.gathered = new GatheredBatches(leaderEpoch);
+    this.gathered = new GatheredBatches(leaderEpoch, writer.log().endOffset());
     this.settings = settings;
     this.writer = writer;
     this.producers = writer.log().producers();
-    this.endOffset = writer.log().endOffset();
   }
 
   /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
@@ -75,8 +72,8 @@ final class PendingProduces {
     }
     RecordBatch batch;
     try {
-      RecordBatches.validateProduced(request.batches().duplicate(), topic.maxBatchBytes());
-      List<RecordBatch> batches = RecordBatches.list(request.batches().duplicate());
+      List<RecordBatch> batches =
+          RecordBatches.validateProduced(request.batches(), topic.maxBatchBytes());
       if (batches.size() != 1) {
         fail(
             token,
@@ -132,12 +129,11 @@ final class PendingProduces {
 
   private void accept(
       long token, ProduceRequest request, RecordBatch batch, long highWatermark, Step step) {
-    producers = producers.append(batch, endOffset, highWatermark);
-    long baseOffset = endOffset;
-    endOffset += batch.lastOffsetDelta() + 1;
-    gathered.add(request.batches().slice(), request.isOwned(), baseOffset);
+    long baseOffset = gathered.endOffset();
+    producers = producers.append(batch, baseOffset, highWatermark);
+    gathered.add(batch);
     pendingBytes += batch.sizeInBytes();
-    waitFor(token, request, baseOffset, endOffset, highWatermark, step);
+    waitFor(token, request, baseOffset, gathered.endOffset(), highWatermark, step);
     flush(highWatermark, step);
   }
 
@@ -175,14 +171,11 @@ final class PendingProduces {
     if (writer.isBusy() || gathered.isEmpty()) {
       return;
     }
-    ByteBuffer event = gathered.take();
-    inFlightBytes = event.remaining();
-    writer.write(new BatchesAppended(event, highWatermark), step);
+    writer.write(new BatchesAppended(gathered.take(), highWatermark), step);
   }
 
   void persisted(BatchesAppended event) {
-    pendingBytes -= inFlightBytes;
-    inFlightBytes = 0;
+    pendingBytes -= event.batches().remaining();
   }
 
   /** Answers writes after the log or the high watermark has advanced. */
@@ -236,7 +229,6 @@ final class PendingProduces {
     forAll.forEach(waiting -> fail(waiting.token(), error, message, step));
     forLeader.clear();
     forAll.clear();
-    gathered.clear();
   }
 
   private void fail(long token, ErrorCode error, String message, Step step) {

@@ -68,7 +68,7 @@ public final class TailCache {
    *
    * @param now nanoseconds from any origin
    */
-  public void append(ByteBuffer appended, long now) {
+  public void append(List<RecordBatch> appended, long now) {
     if (batches.isEmpty()) {
       turn(now);
     } else if (now - turned >= ENOUGH_NANOS) {
@@ -77,7 +77,7 @@ public final class TailCache {
       }
       turn(now);
     }
-    for (RecordBatch batch : RecordBatches.list(appended.duplicate())) {
+    for (RecordBatch batch : appended) {
       batches.put(batch.baseOffset(), batch);
       count(batch.sizeInBytes());
     }

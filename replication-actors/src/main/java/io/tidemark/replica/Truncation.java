@@ -3,9 +3,10 @@ package io.tidemark.replica;
 import io.tidemark.log.LeaderEpochs.OffsetsForLeaderEpoch;
 import io.tidemark.log.LogState;
 import io.tidemark.record.CorruptRecordException;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Decides how a follower's log is truncated to match its leader's. */
@@ -42,7 +43,7 @@ final class Truncation {
    * @param good the batches that may be appended
    * @param problem why the next batch is invalid; null when all are valid
    */
-  record Checked(ByteBuffer good, String problem) {}
+  record Checked(ParsedBatches good, String problem) {}
 
   /** Returns the batches that continue the log, up to the first invalid one. */
   static Checked check(LogState log, ByteBuffer records, int ownEpoch) {
@@ -52,6 +53,7 @@ final class Truncation {
     int good = rest.position();
     int epoch = log.lastEpoch();
     String problem = null;
+    List<RecordBatch> batches = new ArrayList<>();
     while (problem == null && good < rest.limit()) {
       try {
         RecordBatch batch = RecordBatch.at(rest, good);
@@ -64,13 +66,14 @@ final class Truncation {
           epoch = batch.leaderEpoch();
           expected = batch.nextOffset();
           empty = false;
+          batches.add(batch);
           good += batch.sizeInBytes();
         }
       } catch (CorruptRecordException e) {
         problem = e.getMessage();
       }
     }
-    return new Checked(rest.limit(good), problem);
+    return new Checked(new ParsedBatches(rest.limit(good).slice(), batches), problem);
   }
 
   /**
@@ -93,10 +96,5 @@ final class Truncation {
     }
     batch.validate();
     return null;
-  }
-
-  /** Returns the batches in {@code good}; an empty list when there are none. */
-  static List<RecordBatch> batches(ByteBuffer good) {
-    return RecordBatches.list(good.duplicate());
   }
 }

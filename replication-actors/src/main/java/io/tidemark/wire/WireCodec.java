@@ -43,7 +43,7 @@ record WireCodec<T>(
           of('f', FetchResponse.class, WireFormat::put, WireFormat::fetchResponse)
               .with(FetchResponse::records, FetchResponse::withRecords),
           of('P', ProduceRequest.class, WireFormat::put, WireFormat::produceRequest)
-              .with(ProduceRequest::batches, ProduceRequest::owning),
+              .with(ProduceRequest::batches, ProduceRequest::withBatches),
           of('p', ProduceResponse.class, WireFormat::put, WireFormat::produceResponse),
           of(
               'E',

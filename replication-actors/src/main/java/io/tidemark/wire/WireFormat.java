@@ -112,7 +112,7 @@ final class WireFormat {
   }
 
   static ProduceRequest produceRequest(ByteBuffer in) {
-    return new ProduceRequest(partition(in), in.getInt(), Acks.values()[in.get()], NOTHING, true);
+    return new ProduceRequest(partition(in), in.getInt(), Acks.values()[in.get()], NOTHING);
   }
 
   static void put(ByteBuffer out, ProduceResponse r) {

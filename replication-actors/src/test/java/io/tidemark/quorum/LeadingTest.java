@@ -86,7 +86,7 @@ class LeadingTest {
     assertEquals(0, leader.replica(Persist.class).size());
     leader.flush();
     BatchesAppended event = (BatchesAppended) leader.replica(Persist.class).get(0).event();
-    List<RecordBatch> batches = RecordBatches.list(event.batches());
+    List<RecordBatch> batches = event.content().list();
     assertEquals(List.of(3L, 4L), batches.stream().map(RecordBatch::baseOffset).toList());
     assertEquals(3, leader.core.log().endOffset());
   }

@@ -34,7 +34,7 @@ final class SimulatedDisk {
   void flush() {
     flushed = flushed.apply(inFlight);
     if (inFlight instanceof BatchesAppended appended) {
-      for (RecordBatch batch : RecordBatches.list(appended.batches().duplicate())) {
+      for (RecordBatch batch : appended.content().list()) {
         batches.put(batch.baseOffset(), batch);
       }
     } else if (inFlight instanceof LogTruncated cut) {

@@ -2,10 +2,10 @@ package io.tidemark.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.record.Compression;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class GatheredBatchesTest {
   private static final int EPOCH = 3;
 
-  private final GatheredBatches gathered = new GatheredBatches(EPOCH);
+  private final GatheredBatches gathered = new GatheredBatches(EPOCH, 40);
 
   private static ByteBuffer produced() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
@@ -26,40 +26,41 @@ class GatheredBatchesTest {
   }
 
   @Test
-  void a_single_batch_of_the_leaders_own_is_stamped_where_it_is() {
-    ByteBuffer own = produced();
-    gathered.add(own, true, 40);
+  void the_next_event_continues_the_offsets() {
+    gathered.add(RecordBatch.at(produced(), 0));
+    gathered.take();
 
-    ByteBuffer event = gathered.take();
+    gathered.add(RecordBatch.at(produced(), 0));
 
-    assertSame(own.array(), event.array());
-    assertStamped(event, 40);
+    assertStamped(gathered.take(), 42);
+    assertEquals(44, gathered.endOffset());
   }
 
   @Test
   void what_its_producer_may_send_again_is_copied_and_left_as_it_was() {
     ByteBuffer kept = produced();
-    gathered.add(kept, false, 40);
+    gathered.add(RecordBatch.at(kept, 0));
 
-    ByteBuffer event = gathered.take();
+    ParsedBatches event = gathered.take();
 
-    assertNotSame(kept.array(), event.array());
+    assertNotSame(kept.array(), event.buffer().array());
     assertStamped(event, 40);
     assertEquals(produced(), kept);
   }
 
   @Test
-  void several_lie_in_one_array_whoever_owns_them() {
-    gathered.add(produced(), true, 40);
-    gathered.add(produced(), false, 42);
-    gathered.add(produced(), true, 44);
+  void several_lie_in_one_array() {
+    gathered.add(RecordBatch.at(produced(), 0));
+    gathered.add(RecordBatch.at(produced(), 0));
+    gathered.add(RecordBatch.at(produced(), 0));
 
     assertStamped(gathered.take(), 40, 42, 44);
     assertTrue(gathered.isEmpty());
   }
 
-  private static void assertStamped(ByteBuffer event, long... baseOffsets) {
-    List<RecordBatch> batches = RecordBatches.list(event);
+  private static void assertStamped(ParsedBatches event, long... baseOffsets) {
+    List<RecordBatch> batches = event.list();
+    assertEquals(event.buffer(), RecordBatches.join(batches));
     assertEquals(baseOffsets.length, batches.size());
     for (int i = 0; i < baseOffsets.length; i++) {
       batches.get(i).validate();

@@ -150,7 +150,7 @@ final class ProducerClient implements SimProducer.Shell {
   private static ProduceRequest received(ProduceRequest sent) {
     ByteBuffer own = ByteBuffer.allocate(sent.batches().remaining());
     own.put(sent.batches().duplicate()).flip();
-    return sent.owning(own);
+    return sent.withBatches(own);
   }
 
   private void answered(

@@ -19,7 +19,7 @@ final class Requests {
     if (request instanceof FetchRequest r) {
       return copy(r, partition, r.lastFetchedEpoch());
     } else if (request instanceof ProduceRequest r) {
-      return new ProduceRequest(partition, r.leaderEpoch(), r.acks(), r.batches(), r.isOwned());
+      return new ProduceRequest(partition, r.leaderEpoch(), r.acks(), r.batches());
     } else if (request instanceof OffsetsForLeaderEpochRequest r) {
       return new OffsetsForLeaderEpochRequest(partition, r.leaderEpoch(), r.epoch());
     } else if (request instanceof ListOffsetsRequest r) {

@@ -162,7 +162,7 @@ final class SimulatedLog {
 
   private void track(LogEvent event, long endBefore) {
     if (event instanceof BatchesAppended appended) {
-      for (RecordBatch batch : RecordBatches.list(appended.batches())) {
+      for (RecordBatch batch : appended.content().list()) {
         batches.add(Stored.of(batch, chain(endBefore)));
       }
     } else if (event instanceof LogEvent.LogTruncated truncated) {

@@ -95,9 +95,7 @@ class WireSerializerTest {
         new ReplicaMessage.Reply(3, response),
         new ReplicaMessage.Reply(4, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 2)),
         new ReplicaMessage.Ask(
-            5,
-            new ProduceRequest(ID, 4, ProduceRequest.Acks.ALL, bytes, true),
-            probe.ref().narrow()),
+            5, new ProduceRequest(ID, 4, ProduceRequest.Acks.ALL, bytes), probe.ref().narrow()),
         new ReplicaMessage.Reply(
             6, new ProduceResponse(ErrorCode.CORRUPT_MESSAGE, -1, -1, LEADER, "why, and \u20ac")),
         new ReplicaMessage.Ask(7, new OffsetsForLeaderEpochRequest(ID, 1, 2), probe.ref().narrow()),

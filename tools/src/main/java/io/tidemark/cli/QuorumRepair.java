@@ -103,7 +103,7 @@ final class QuorumRepair {
     before = state.vote().epoch();
     if (Epochs.isDamaged(state)) {
       QuorumVote vote = new QuorumVote(Epochs.repaired(state), -1, -1, null);
-      log.tell(new PartitionLog.Persist(0, new VoteRecorded(vote)));
+      log.tell(new PartitionLog.Persist(new VoteRecorded(vote)));
     } else {
       outcome.complete(new Outcome(before, before));
     }

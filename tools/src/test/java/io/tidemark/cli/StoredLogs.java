@@ -101,7 +101,7 @@ final class StoredLogs {
               new BatchesAppended(firstBatch(), 0),
               new LeaderEpochStarted(4, 2),
               new BatchesAppended(secondBatch(), 2))) {
-        log.tell(new PartitionLog.Persist(0, event));
+        log.tell(new PartitionLog.Persist(event));
         notices.receiveMessage();
       }
       TestProbe<String> probe = kit.createTestProbe();
