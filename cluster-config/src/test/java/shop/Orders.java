@@ -16,7 +16,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicFailure;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.BufferedReader;

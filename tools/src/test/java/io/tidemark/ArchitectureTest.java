@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
   private static final String ROOT = "io.tidemark.";
 
-  /** What each package may know besides itself. */
+  /** What each package may know besides itself and {@code common}. */
   private static final Map<String, Set<String>> ARROWS =
       Map.ofEntries(
           Map.entry("record", Set.of()),
@@ -80,6 +80,8 @@ class ArchitectureTest {
                   "journal.snapshot",
                   "log",
                   "record")),
+          Map.entry("common", Set.of()),
+          Map.entry("client.core", Set.of("protocol", "record", "settings")),
           Map.entry("protocol", Set.of("log", "record")),
           // Where each request is authorized, counted and timed.
           Map.entry("request", Set.of("protocol", "metrics")),
@@ -102,6 +104,7 @@ class ArchitectureTest {
           Map.entry(
               "client",
               Set.of(
+                  "client.core",
                   "group",
                   "serialization",
                   "channel",
@@ -174,7 +177,8 @@ class ArchitectureTest {
           "controller",
           "group",
           "broker",
-          "client");
+          "common",
+          "client.core");
 
   private static final Set<String> WITHOUT_AKKA = Set.of("record", "protocol", "quorum", "group");
 
@@ -207,34 +211,7 @@ class ArchitectureTest {
           Map.entry("broker.GroupCoordinators", "the group coordinator's actor"),
           Map.entry("broker.LocalBroker", "the entrance, for any thread"),
           Map.entry("broker.LogShelf", "sets damaged logs aside, on the disk"),
-          Map.entry("broker.GroupReplica", "the replica below a coordinator, by its ref"),
-          Map.entry("client.Asking", "repeats questions to brokers, for any thread"),
-          Map.entry("client.BufferMemory", "one budget for the application's threads"),
-          Map.entry("client.ClusterNodes", "resolves the brokers' refs, for any thread"),
-          Map.entry("client.Committable", "what the application sees: futures"),
-          Map.entry("client.CommittableOffset", "what the application sees: futures"),
-          Map.entry("client.CommittableOffsetBatch", "what the application sees: futures"),
-          Map.entry("client.Committer", "what the application sees: streams"),
-          Map.entry("client.Consumer", "what the application sees: streams"),
-          Map.entry("client.ConsumerActor", "the consumer's actor"),
-          Map.entry("client.ConsumerHandle", "the way from an offset to its consumer"),
-          Map.entry("client.FetchMemory", "one budget for a consumer's streams"),
-          Map.entry("client.GroupCoordinatorClient", "requests to a group's coordinator: futures"),
-          Map.entry("client.BadRecords", "logs, and writes dead letters"),
-          Map.entry("client.TidemarkAdmin", "what the application sees: futures"),
-          Map.entry("client.HandOver", "the end of a consumer's stream"),
-          Map.entry("client.PartitionFeed", "one partition's part of a consumer's stream"),
-          Map.entry("client.PartitionReader", "what the application sees: futures and streams"),
-          Map.entry("client.PendingSend", "what the application sees: a future"),
-          Map.entry("client.Producer", "what the application sees: futures and streams"),
-          Map.entry("client.ProducerActor", "the producer's actor"),
-          Map.entry("client.ProducerBehavior", "the application's way to a producer's actor"),
-          Map.entry("client.ProducerRecord", "stamps a record with the time at which it was made"),
-          Map.entry("client.ReaderActor", "the reader's actor"),
-          Map.entry("client.ReplicaRefs", "the refs of the replicas that a client talks to"),
-          Map.entry("client.SeenEpochs", "one memory for all readers of a client"),
-          Map.entry("client.SendQueue", "between the application's threads and an actor"),
-          Map.entry("client.TidemarkClient", "what the application sees: futures"));
+          Map.entry("broker.GroupReplica", "the replica below a coordinator, by its ref"));
 
   private static JavaClasses classes;
 
@@ -263,7 +240,10 @@ class ArchitectureTest {
                 dependency -> {
                   String from = packageOf(dependency.getOriginClass());
                   String to = packageOf(dependency.getTargetClass());
-                  return !to.isEmpty() && !to.equals(from) && !ARROWS.get(from).contains(to);
+                  return !to.isEmpty()
+                      && !to.equals(from)
+                      && !to.equals("common")
+                      && !ARROWS.get(from).contains(to);
                 })
             .map(dependency -> dependency.getDescription())
             .collect(toCollection(TreeSet::new));

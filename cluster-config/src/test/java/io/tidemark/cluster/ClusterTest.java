@@ -12,7 +12,7 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

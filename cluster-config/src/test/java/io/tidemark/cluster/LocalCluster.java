@@ -11,7 +11,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

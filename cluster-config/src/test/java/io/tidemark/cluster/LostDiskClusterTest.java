@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.PartitionReader;
-import io.tidemark.protocol.FetchResponse;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import java.nio.file.Path;
@@ -44,7 +43,7 @@ class PreferredReadReplicaClusterTest {
   private static long readTo(PartitionReader reader, long from, long to) {
     long next = from;
     while (next < to) {
-      FetchResponse response = await(reader.fetch(next));
+      PartitionReader.Batches response = await(reader.fetch(next));
       List<RecordBatch> batches = RecordBatches.list(response.records().duplicate());
       for (RecordBatch batch : batches) {
         assertTrue(batch.baseOffset() <= next, "a gap at offset " + next);

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicFailure;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.VoterFailure;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.VotersRecord;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.PartitionReplica;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.Broker;
 import io.tidemark.entities.FailoverCore.Member;
 import io.tidemark.entities.FailoverEffect.Confirm;
@@ -11,7 +12,6 @@ import io.tidemark.entities.FailoverEffect.Down;
 import io.tidemark.entities.FailoverEffect.EndNode;
 import io.tidemark.entities.FailoverEffect.Report;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
-import io.tidemark.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

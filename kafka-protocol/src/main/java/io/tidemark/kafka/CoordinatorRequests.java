@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
@@ -8,7 +9,6 @@ import io.tidemark.group.GroupRequests;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.request.Caller;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.request.Caller;

@@ -1,6 +1,6 @@
 package io.tidemark.kafka;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Tidemark's errors as Kafka's clients know them. */

@@ -1,8 +1,8 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.GroupSettings;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest.Leave;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Assigned;

@@ -1,10 +1,10 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.request.Caller;
 import java.nio.ByteBuffer;

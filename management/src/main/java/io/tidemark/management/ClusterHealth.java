@@ -1,9 +1,9 @@
 package io.tidemark.management;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
-import io.tidemark.protocol.PartitionState;
 
 /**
  * Counts of brokers and partitions in the metadata.

@@ -1,9 +1,9 @@
 package io.tidemark.management;
 
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;

@@ -2,14 +2,14 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.BrokerEffect.AskController;
 import io.tidemark.broker.BrokerEffect.Report;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;

@@ -1,12 +1,12 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;

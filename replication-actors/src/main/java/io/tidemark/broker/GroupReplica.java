@@ -1,6 +1,8 @@
 package io.tidemark.broker;
 
 import akka.actor.typed.ActorRef;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.GroupCoordinator;
 import io.tidemark.group.GroupCoordinator.StoredRecord;
 import io.tidemark.group.GroupEffect;
@@ -9,7 +11,6 @@ import io.tidemark.group.GroupRecordCodec;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.group.TopicPartitions;
 import io.tidemark.protocol.DeleteRecordsRequest;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.GroupResponse;
@@ -249,7 +250,7 @@ final class GroupReplica {
           List.of());
     }
     awaited = REQUESTS.incrementAndGet();
-    ask(awaited, new ProduceRequest(id, core.epoch(), ProduceRequest.Acks.ALL, batch.build(0, -1)));
+    ask(awaited, new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)));
   }
 
   private void read(long offset) {

@@ -1,10 +1,10 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;

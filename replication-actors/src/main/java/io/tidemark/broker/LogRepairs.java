@@ -1,8 +1,8 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

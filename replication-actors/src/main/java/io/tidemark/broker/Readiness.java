@@ -1,9 +1,9 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.List;
 import java.util.Optional;
 

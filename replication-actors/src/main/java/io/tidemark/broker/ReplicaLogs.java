@@ -1,11 +1,11 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.OfflineReplicas;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.PartitionView;
 import java.util.ArrayList;
 import java.util.HashMap;

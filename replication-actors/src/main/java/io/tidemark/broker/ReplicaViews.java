@@ -1,12 +1,12 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.TopicRules;

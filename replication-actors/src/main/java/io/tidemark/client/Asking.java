@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
 import akka.actor.typed.ActorRef;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.wire.BrokerMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
 import io.tidemark.record.Header;
 import io.tidemark.serialization.SerializationFailure;
 import io.tidemark.serialization.Serializer;

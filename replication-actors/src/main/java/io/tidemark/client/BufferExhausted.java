@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 
 /**
  * The producer's buffer is full of unacknowledged records, so this record was not sent. Send more

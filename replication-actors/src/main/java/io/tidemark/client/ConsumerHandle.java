@@ -2,8 +2,8 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.actor.typed.ActorRef;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ErrorCode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

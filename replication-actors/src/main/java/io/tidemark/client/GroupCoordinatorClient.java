@@ -1,15 +1,15 @@
 package io.tidemark.client;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.group.GroupRequests;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;

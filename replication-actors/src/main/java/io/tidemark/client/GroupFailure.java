@@ -1,17 +1,11 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 
 /** A request to a consumer group has failed. */
-public final class GroupFailure extends RuntimeException {
-  private final transient ErrorCode error;
+public final class GroupFailure extends TidemarkException {
 
   GroupFailure(ErrorCode error, String groupId, String reason) {
-    super("%s: consumer group '%s': %s".formatted(error, groupId, reason));
-    this.error = error;
-  }
-
-  public ErrorCode error() {
-    return error;
+    super(error, "%s: consumer group '%s': %s".formatted(error, groupId, reason));
   }
 }

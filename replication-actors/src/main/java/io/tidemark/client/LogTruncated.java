@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import io.tidemark.client.core.ReaderEffect;
+
 /**
  * An unclean leader election removed records that had been read (KIP-320). From some offset on, the
  * partition now has different records.

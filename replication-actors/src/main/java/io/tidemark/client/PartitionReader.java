@@ -113,9 +113,20 @@ public final class PartitionReader {
    * Returns committed batches from an offset on, as stored in the log. If there are no new records,
    * an empty answer comes after 500 ms. Fails with {@link OffsetOutOfRange} or {@link ReadFailure}.
    */
-  public CompletionStage<FetchResponse> fetch(long offset) {
-    return fetch(offset, -1, FETCH_BYTES, patience).thenApply(ReaderActor.Served::response);
+  public CompletionStage<Batches> fetch(long offset) {
+    return fetch(offset, -1, FETCH_BYTES, patience)
+        .thenApply(
+            served -> new Batches(served.response().records(), served.response().highWatermark()));
   }
+
+  /**
+   * The result of a fetch.
+   *
+   * @param records whole batches in Kafka's format v2; the first may begin before the requested
+   *     offset
+   * @param highWatermark the offset after the partition's last committed record
+   */
+  public record Batches(ByteBuffer records, long highWatermark) {}
 
   /**
    * Like {@link #fetch(long)}, but without a time limit. Can also fail with {@link LogTruncated}.

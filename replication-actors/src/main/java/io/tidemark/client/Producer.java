@@ -7,8 +7,10 @@ import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ProducerMessage.Result;
+import io.tidemark.client.core.OutgoingRecord;
+import io.tidemark.client.core.QueueItem;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.serialization.SerializationFailure;
@@ -42,7 +44,7 @@ public final class Producer<K, V> {
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
   private record Topic(SendQueue sends, ActorRef<ProducerActor.Command> actor) {
-    void add(SendQueue.Item item) {
+    void add(QueueItem item) {
       if (sends.add(item)) {
         actor.tell(new ProducerActor.TakeSends());
       }
@@ -219,9 +221,11 @@ public final class Producer<K, V> {
     String topic = record.topic();
     int partition = record.partition();
     return new OutgoingRecord(
-        record,
+        partition,
+        record.timestamp(),
         RecordPart.KEY.serialize(settings.keys(), topic, partition, record.key()),
         RecordPart.VALUE.serialize(settings.values(), topic, partition, record.value()),
+        record.headers(),
         callback);
   }
 

@@ -10,11 +10,16 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.channel.DataChannels;
-import io.tidemark.client.ProducerEffect.Settled;
+import io.tidemark.client.core.OutgoingRecord;
+import io.tidemark.client.core.ProducerCore;
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.core.ProducerEffect;
+import io.tidemark.client.core.ProducerEffect.Settled;
+import io.tidemark.client.core.QueueItem;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.dispatch.PreciseTimer;
 import io.tidemark.protocol.ControllerRequest.InitProducerId;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -167,7 +172,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     return goOn();
   }
 
-  private void take(SendQueue.Item item) {
+  private void take(QueueItem item) {
     if (item instanceof OutgoingRecord record) {
       given++;
       try {
@@ -304,7 +309,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     long each = left / count;
     for (int i = 0; i < count; i++) {
       told++;
-      Callbacks.tell(records.callbacks().get(i), written.apply(i), failure);
+      Callbacks.tell((SendCallback) records.callbacks().get(i), written.apply(i), failure);
       long released = i < count - 1 ? each : left;
       left -= released;
       memory.release(released);
@@ -337,7 +342,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private void refuse(OutgoingRecord record, ProducerFailure failure) {
-    Callbacks.tell(record.callback, null, failure);
+    Callbacks.tell((SendCallback) record.callback, null, failure);
     memory.release(record.bytes);
   }
 

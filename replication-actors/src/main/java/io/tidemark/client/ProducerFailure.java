@@ -1,10 +1,10 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 
 /** A record was not acknowledged, and the producer no longer tries. */
-public sealed class ProducerFailure extends RuntimeException permits BufferExhausted {
-  private final transient ErrorCode error;
+public sealed class ProducerFailure extends TidemarkException permits BufferExhausted {
+
   private final String topic;
   private final int partition;
   private final boolean mayBeWritten;
@@ -12,20 +12,17 @@ public sealed class ProducerFailure extends RuntimeException permits BufferExhau
   ProducerFailure(
       ErrorCode error, String topic, int partition, boolean mayBeWritten, String reason) {
     super(
+        error,
         "%s: a record for %s was not acknowledged: %s; it %s"
             .formatted(
                 error,
                 partition < 0 ? "topic " + topic : topic + "-" + partition,
                 reason,
                 mayBeWritten ? "may have been written" : "was not written"));
-    this.error = error;
+
     this.topic = topic;
     this.partition = partition;
     this.mayBeWritten = mayBeWritten;
-  }
-
-  public ErrorCode error() {
-    return error;
   }
 
   public String topic() {

@@ -2,7 +2,8 @@ package io.tidemark.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.common.Acks;
 import io.tidemark.record.Compression;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.settings.SettingsReader;

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.core.QueueItem;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -13,13 +14,7 @@ final class SendQueue {
   /** Number of items that the actor processes before other actors may use its thread. */
   private static final int MAX_AT_ONCE = 1_000;
 
-  /** An item can be in only one queue, and only once. */
-  abstract static class Item {
-    /** The previous item until the actor takes this one, and the next item after that. */
-    private Item next;
-  }
-
-  static final class Flush extends Item {
+  static final class Flush extends QueueItem {
     /** Completes when all earlier records have a result. */
     final CompletableFuture<Void> done;
 
@@ -29,23 +24,23 @@ final class SendQueue {
   }
 
   /** Marks the end of the queue after the actor has stopped. */
-  private static final class End extends Item {
-    final Consumer<Item> refuse;
+  private static final class End extends QueueItem {
+    final Consumer<QueueItem> refuse;
 
-    End(Consumer<Item> refuse) {
+    End(Consumer<QueueItem> refuse) {
       this.refuse = refuse;
     }
   }
 
   /** The newest item, linked to all earlier ones that the actor has not taken; null for none. */
-  private final AtomicReference<Item> last = new AtomicReference<>();
+  private final AtomicReference<QueueItem> last = new AtomicReference<>();
 
   /** The items that the actor has taken, oldest first. Only the actor uses it. */
-  private Item seen;
+  private QueueItem seen;
 
   /** Returns whether the caller must notify the actor. */
-  boolean add(Item item) {
-    Item before;
+  boolean add(QueueItem item) {
+    QueueItem before;
     do {
       before = last.get();
       if (before instanceof End end) {
@@ -62,7 +57,7 @@ final class SendQueue {
    *
    * @return whether there are more items, so that the actor must notify itself
    */
-  boolean take(Consumer<Item> receiver) {
+  boolean take(Consumer<QueueItem> receiver) {
     if (seen == null) {
       seen = oldestFirst(last.getAndSet(null));
     }
@@ -70,9 +65,9 @@ final class SendQueue {
     return seen != null;
   }
 
-  private void takeSeen(int most, Consumer<Item> receiver) {
+  private void takeSeen(int most, Consumer<QueueItem> receiver) {
     for (int i = 0; i < most && seen != null; i++) {
-      Item item = seen;
+      QueueItem item = seen;
       seen = item.next;
       // Otherwise an old item would keep all later ones in memory.
       item.next = null;
@@ -80,10 +75,10 @@ final class SendQueue {
     }
   }
 
-  private static Item oldestFirst(Item youngest) {
-    Item oldest = null;
-    for (Item item = youngest; item != null; ) {
-      Item before = item.next;
+  private static QueueItem oldestFirst(QueueItem youngest) {
+    QueueItem oldest = null;
+    for (QueueItem item = youngest; item != null; ) {
+      QueueItem before = item.next;
       item.next = oldest;
       oldest = item;
       item = before;
@@ -92,7 +87,7 @@ final class SendQueue {
   }
 
   /** Rejects all remaining and later items. The actor calls this when it stops. */
-  void end(Consumer<Item> refuse) {
+  void end(Consumer<QueueItem> refuse) {
     takeSeen(Integer.MAX_VALUE, refuse);
     seen = oldestFirst(last.getAndSet(new End(refuse)));
     takeSeen(Integer.MAX_VALUE, refuse);

@@ -2,15 +2,15 @@ package io.tidemark.client;
 
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AddVoter;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.ControllerRequest.RemoveVoter;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;

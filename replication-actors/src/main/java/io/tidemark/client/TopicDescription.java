@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

@@ -1,14 +1,12 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 
 /** A request about a topic or the cluster failed. */
-public final class TopicFailure extends RuntimeException {
-  private final transient ErrorCode error;
+public final class TopicFailure extends TidemarkException {
 
   TopicFailure(ErrorCode error, String topic, String reason) {
-    super(text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
-    this.error = error;
+    super(error, text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
   }
 
   /** The controller's message already contains the topic. */
@@ -16,9 +14,5 @@ public final class TopicFailure extends RuntimeException {
     return reason.startsWith(subject)
         ? error + ": " + reason
         : "%s: %s: %s".formatted(error, subject, reason);
-  }
-
-  public ErrorCode error() {
-    return error;
   }
 }

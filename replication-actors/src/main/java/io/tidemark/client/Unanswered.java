@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 
 /** No answer arrived in time, so the result of the request is unknown. */
 final class Unanswered extends RuntimeException {

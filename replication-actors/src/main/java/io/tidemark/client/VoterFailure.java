@@ -1,17 +1,11 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 
 /** The voters of the controller quorum were not changed. */
-public final class VoterFailure extends RuntimeException {
-  private final transient ErrorCode error;
+public final class VoterFailure extends TidemarkException {
 
   VoterFailure(ErrorCode error, int brokerId, String reason) {
-    super("%s: voter %d: %s".formatted(error, brokerId, reason));
-    this.error = error;
-  }
-
-  public ErrorCode error() {
-    return error;
+    super(error, "%s: voter %d: %s".formatted(error, brokerId, reason));
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.ControllerEffect.Append;
 import io.tidemark.controller.ControllerEffect.Reply;
 import io.tidemark.controller.ControllerInput.Activated;
@@ -18,7 +19,6 @@ import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import java.util.List;
 import java.util.Map;

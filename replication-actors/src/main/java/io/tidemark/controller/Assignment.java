@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

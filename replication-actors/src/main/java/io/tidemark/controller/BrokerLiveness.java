@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
@@ -9,7 +10,6 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
 import io.tidemark.protocol.MetadataRecord.NoOperation;

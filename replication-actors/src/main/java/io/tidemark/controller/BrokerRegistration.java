@@ -2,10 +2,10 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.MetadataRecord;
 import java.util.Set;
 import java.util.UUID;

@@ -1,10 +1,10 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

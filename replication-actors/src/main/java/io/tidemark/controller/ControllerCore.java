@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.ControllerEffect.Reply;
 import io.tidemark.controller.ControllerInput.Activated;
 import io.tidemark.controller.ControllerInput.Committed;
@@ -10,7 +11,6 @@ import io.tidemark.controller.ControllerInput.Deactivated;
 import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
-import io.tidemark.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 

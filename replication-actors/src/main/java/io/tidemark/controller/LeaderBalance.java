@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.Map;
 import java.util.Optional;
 

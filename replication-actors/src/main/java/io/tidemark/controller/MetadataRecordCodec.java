@@ -5,9 +5,9 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.CborCodec;
 import io.tidemark.protocol.MetadataRecord;
-import io.tidemark.protocol.PartitionState;
 import java.util.Map;
 
 /**

@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
 
 /**

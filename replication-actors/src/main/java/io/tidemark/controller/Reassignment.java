@@ -2,12 +2,12 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;

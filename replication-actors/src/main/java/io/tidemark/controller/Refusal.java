@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse.Failed;
-import io.tidemark.protocol.ErrorCode;
 
 /** Creates the answer to a rejected request, which has changed nothing. */
 final class Refusal {

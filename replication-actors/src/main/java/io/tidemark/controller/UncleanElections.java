@@ -1,12 +1,12 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerEffect.AskLogEnd;
 import io.tidemark.controller.ControllerEffect.Warn;
 import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.GroupEffect.Append;
 import io.tidemark.group.GroupEffect.DeleteBefore;
 import io.tidemark.group.GroupEffect.Read;
@@ -9,7 +10,6 @@ import io.tidemark.group.GroupRecord.GroupChanged;
 import io.tidemark.group.GroupRecord.GroupExpired;
 import io.tidemark.group.GroupRecord.GroupIdle;
 import io.tidemark.group.GroupRecord.OffsetsCommitted;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Failed;

@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.MemberEffect.CommitFailed;
 import io.tidemark.group.MemberEffect.Committed;
 import io.tidemark.group.MemberEffect.FindCoordinator;
@@ -10,7 +11,6 @@ import io.tidemark.group.MemberEffect.Revoke;
 import io.tidemark.group.MemberEffect.Send;
 import io.tidemark.group.MemberEffect.Start;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
 import io.tidemark.protocol.GroupRequest.Leave;

@@ -1,11 +1,11 @@
 package io.tidemark.group;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.GroupRecord.GroupChanged;
 import io.tidemark.group.GroupRecord.GroupExpired;
 import io.tidemark.group.GroupRecord.GroupIdle;
 import io.tidemark.group.GroupRecord.OffsetsCommitted;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;

@@ -1,6 +1,6 @@
 package io.tidemark.group;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;

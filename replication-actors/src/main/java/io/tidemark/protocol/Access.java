@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
+
 /**
  * The operation and resource of a request, in the terms of Kafka's ACLs (KIP-11).
  *

@@ -2,6 +2,7 @@ package io.tidemark.protocol;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access.Operation;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,8 @@ package io.tidemark.protocol;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import java.util.UUID;
 
 /** Answers of the active controller. They are sent after the facts in them are committed. */

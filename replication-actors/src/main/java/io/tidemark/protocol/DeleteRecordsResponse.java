@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
+
 /**
  * @param logStartOffset the leader's new log start offset; its followers delete the records later.
  *     −1 on an error

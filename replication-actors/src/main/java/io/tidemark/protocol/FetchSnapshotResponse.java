@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import java.nio.ByteBuffer;

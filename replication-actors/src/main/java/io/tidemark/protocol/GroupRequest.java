@@ -2,6 +2,7 @@ package io.tidemark.protocol;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.ErrorCode;
 import java.util.List;
 
 /** Requests from the members of a consumer group to its coordinator. */

@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
+
 /**
  * @param offset −1 on an error, and when no record has this timestamp or a later one
  * @param timestamp the record's timestamp in ms since the epoch; −1 for none

@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.PartitionState;
 import java.util.Map;
 import java.util.UUID;
 

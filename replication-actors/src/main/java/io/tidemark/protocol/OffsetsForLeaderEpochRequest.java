@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access.Operation;
 
 /**

@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
+
 /**
  * @param epoch the highest epoch in the leader's log that is not above the requested one; −1 for
  *     none

@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access.Operation;
 import java.nio.ByteBuffer;
 
@@ -33,19 +35,5 @@ public record ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, 
       ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
     return ProduceResponse.failed(
         error, currentLeader.leaderId(), currentLeader.leaderEpoch(), reason);
-  }
-
-  /** When the leader answers a write. */
-  public enum Acks {
-    /** When the leader has received it. It may be lost without an error. */
-    NONE,
-    /**
-     * When it is in the leader's log. It is lost if the leader fails before others have copied it.
-     */
-    LEADER,
-    /**
-     * When the high watermark has passed it. It survives as long as one in-sync replica survives.
-     */
-    ALL
   }
 }

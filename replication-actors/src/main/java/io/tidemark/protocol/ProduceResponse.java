@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
+
 /**
  * @param baseOffset offset of the first record; −1 on an error
  * @param logStartOffset −1 on an error

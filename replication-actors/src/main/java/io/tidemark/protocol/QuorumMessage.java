@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
 import java.util.UUID;
 
 /** Messages between quorum members, in addition to fetches (KIP-595, KIP-853, KIP-996). */

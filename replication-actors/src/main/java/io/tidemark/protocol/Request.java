@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.ErrorCode;
+
 /**
  * A request to a broker from any sender.
  *

@@ -8,9 +8,9 @@ import static io.tidemark.quorum.QuorumState.PROSPECTIVE;
 import static io.tidemark.quorum.QuorumState.UNATTACHED;
 import static io.tidemark.quorum.Roles.NOBODY;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.VoteRequest;

@@ -1,11 +1,11 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogSnapshot;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;

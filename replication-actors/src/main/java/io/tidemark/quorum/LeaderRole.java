@@ -1,5 +1,6 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
@@ -7,7 +8,6 @@ import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.LogState;
 import io.tidemark.log.VotersRecord;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;

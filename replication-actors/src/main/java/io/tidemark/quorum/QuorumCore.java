@@ -1,10 +1,10 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.FetchSnapshotResponse;

@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.FetchPolicy;

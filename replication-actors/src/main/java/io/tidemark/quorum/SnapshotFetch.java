@@ -1,7 +1,7 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogSnapshot;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchSnapshotRequest;
 import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.record.CorruptRecordException;

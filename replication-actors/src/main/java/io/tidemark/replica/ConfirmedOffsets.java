@@ -1,6 +1,6 @@
 package io.tidemark.replica;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;

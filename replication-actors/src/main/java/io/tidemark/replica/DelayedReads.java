@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.replica.DelayedFetches.DelayedFetch;

@@ -1,6 +1,6 @@
 package io.tidemark.replica;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import java.util.Map;
 

@@ -1,12 +1,12 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;

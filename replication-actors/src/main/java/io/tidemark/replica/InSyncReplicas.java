@@ -1,9 +1,9 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.ReplicaEffect.ProposeIsr;
 import io.tidemark.replica.ReplicaEffect.Report;

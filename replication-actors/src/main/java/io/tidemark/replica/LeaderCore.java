@@ -1,9 +1,10 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.log.LeaderEpochs.OffsetsForLeaderEpoch;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
@@ -12,7 +13,6 @@ import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.DelayedFetches.DelayedFetch;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

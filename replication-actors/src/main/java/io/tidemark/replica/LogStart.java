@@ -1,10 +1,10 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
-import io.tidemark.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

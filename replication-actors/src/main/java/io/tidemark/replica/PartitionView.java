@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.Map;
 
 /**

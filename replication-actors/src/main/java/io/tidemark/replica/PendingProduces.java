@@ -1,13 +1,13 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogState;
 import io.tidemark.log.ProducerStates;
 import io.tidemark.log.ProducerStates.Verdict;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;

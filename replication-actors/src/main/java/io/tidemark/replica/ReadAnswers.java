@@ -1,8 +1,8 @@
 package io.tidemark.replica;
 
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.BatchReader;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.record.RecordBatches;

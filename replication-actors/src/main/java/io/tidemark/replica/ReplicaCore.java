@@ -1,14 +1,14 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.replica.FollowerCore.Following;
 import io.tidemark.replica.PartitionLeaderCore.LeaderStart;

@@ -1,8 +1,8 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 

@@ -1,10 +1,10 @@
 package io.tidemark.request;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.metrics.LatencyRecorder;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.GroupRequest;

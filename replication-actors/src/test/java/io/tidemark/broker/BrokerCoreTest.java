@@ -4,16 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

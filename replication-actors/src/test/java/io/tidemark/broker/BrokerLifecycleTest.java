@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerLifecycle.Ask;
 import io.tidemark.broker.BrokerLifecycle.Phase;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
-import io.tidemark.protocol.ErrorCode;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

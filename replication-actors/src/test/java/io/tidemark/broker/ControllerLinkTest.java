@@ -2,11 +2,11 @@ package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Failed;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.List;

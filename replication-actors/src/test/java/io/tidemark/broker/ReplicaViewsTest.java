@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
@@ -11,7 +12,6 @@ import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.wire.WireSerializer;

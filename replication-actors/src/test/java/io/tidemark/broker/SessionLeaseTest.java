@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
-import io.tidemark.protocol.ErrorCode;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 

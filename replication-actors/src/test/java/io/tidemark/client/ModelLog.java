@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;

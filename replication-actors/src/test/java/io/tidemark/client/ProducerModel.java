@@ -4,10 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.client.core.Partitioner;
+import io.tidemark.client.core.ProducerCore;
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.core.ProducerEffect;
+import io.tidemark.client.core.ProducerFixture;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
-import io.tidemark.protocol.PartitionState;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.Compression;
 import io.tidemark.record.Record;

@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.common.Acks;
 import io.tidemark.record.Compression;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;

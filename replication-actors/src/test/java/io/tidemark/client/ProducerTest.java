@@ -15,7 +15,7 @@ import akka.stream.Supervision;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Record;
 import io.tidemark.serialization.SerializationFailure;
 import io.tidemark.serialization.Serializer;

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.SendQueue.Flush;
-import io.tidemark.client.SendQueue.Item;
+import io.tidemark.client.core.OutgoingRecord;
+import io.tidemark.client.core.ProducerFixture;
+import io.tidemark.client.core.QueueItem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,13 +23,13 @@ class SendQueueTest {
   private static final int MANY = 2_500;
 
   private final SendQueue queue = new SendQueue();
-  private final List<Item> taken = new ArrayList<>();
+  private final List<QueueItem> taken = new ArrayList<>();
 
   private static OutgoingRecord send(int sender, long number) {
     return ProducerFixture.outgoing(new ProducerRecord<>("t", sender, null, null), number);
   }
 
-  private static long numberOf(Item item) {
+  private static long numberOf(QueueItem item) {
     return ((ProducerFixture.Numbered) ((OutgoingRecord) item).callback).number();
   }
 
@@ -81,7 +83,7 @@ class SendQueueTest {
     }
     queue.take(taken::add);
     queue.add(send(0, MANY));
-    List<Item> refused = new ArrayList<>();
+    List<QueueItem> refused = new ArrayList<>();
 
     queue.end(refused::add);
 
@@ -105,9 +107,9 @@ class SendQueueTest {
 
   @Test
   void a_flush_is_taken_behind_what_was_sent_before_it() {
-    Item first = send(0, 1);
+    QueueItem first = send(0, 1);
     Flush flush = new Flush(new CompletableFuture<>());
-    Item second = send(0, 2);
+    QueueItem second = send(0, 2);
     List.of(first, flush, second).forEach(queue::add);
 
     queue.take(taken::add);
@@ -158,7 +160,7 @@ class SendQueueTest {
         });
 
     Map<Integer, Long> next = new HashMap<>();
-    for (Item item : taken) {
+    for (QueueItem item : taken) {
       int sender = ((OutgoingRecord) item).partition;
       assertEquals(next.getOrDefault(sender, 0L), numberOf(item));
       next.merge(sender, 1L, Long::sum);

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;

@@ -2,6 +2,8 @@ package io.tidemark.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerEffect.Append;
 import io.tidemark.controller.ControllerEffect.AskLogEnd;
 import io.tidemark.controller.ControllerEffect.Reply;
@@ -23,11 +25,9 @@ import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.TopicCreated;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerInput.Activated;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

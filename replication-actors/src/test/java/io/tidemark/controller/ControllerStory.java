@@ -1,10 +1,10 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.stories.Command;
 import io.tidemark.stories.Story;
 import java.util.List;

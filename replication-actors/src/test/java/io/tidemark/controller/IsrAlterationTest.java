@@ -2,12 +2,12 @@ package io.tidemark.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
 import io.tidemark.protocol.ControllerResponse.PartitionAltered;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

@@ -2,7 +2,7 @@ package io.tidemark.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidemark.controller;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

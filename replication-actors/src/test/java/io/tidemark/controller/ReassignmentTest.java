@@ -3,10 +3,10 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

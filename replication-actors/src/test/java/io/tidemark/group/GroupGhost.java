@@ -2,13 +2,13 @@ package io.tidemark.group;
 
 import static io.tidemark.group.GroupSimulation.check;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.GroupCoordinator.StoredRecord;
 import io.tidemark.group.GroupRecord.GroupChanged;
 import io.tidemark.group.GroupRecord.GroupExpired;
 import io.tidemark.group.GroupRecord.GroupIdle;
 import io.tidemark.group.GroupRecord.OffsetsCommitted;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.group.MemberEffect.Committed;
 import io.tidemark.group.MemberEffect.Left;
 import io.tidemark.group.MemberEffect.Lost;
@@ -12,7 +13,6 @@ import io.tidemark.group.MemberEffect.Revoke;
 import io.tidemark.group.MemberEffect.Send;
 import io.tidemark.group.MemberEffect.Start;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.replica.ReplicaInput.Answered;
 import io.tidemark.replica.ReplicaScenario.Packet;
 import org.junit.jupiter.api.BeforeEach;

@@ -3,10 +3,10 @@ package io.tidemark.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.replica.ReplicaScenario.Packet;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

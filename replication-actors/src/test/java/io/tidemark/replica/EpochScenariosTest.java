@@ -3,12 +3,12 @@ package io.tidemark.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.Diverging;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

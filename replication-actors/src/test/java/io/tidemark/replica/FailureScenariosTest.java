@@ -4,9 +4,9 @@ import static io.tidemark.replica.ScenarioBatches.stored;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.PartitionState;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.replica.ReplicaScenario.Proposal;
 import java.util.List;
 import java.util.Set;

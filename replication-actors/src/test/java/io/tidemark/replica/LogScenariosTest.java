@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

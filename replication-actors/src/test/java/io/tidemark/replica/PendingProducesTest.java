@@ -5,8 +5,8 @@ import static io.tidemark.replica.ScenarioBatches.batchOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

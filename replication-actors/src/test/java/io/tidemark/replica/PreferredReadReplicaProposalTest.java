@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acks;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,11 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.BatchReader;
 import io.tidemark.log.EntrySource;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEventCodec;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.ListOffsetsResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -6,8 +6,8 @@ import static io.tidemark.replica.ScenarioBatches.batchAt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import org.junit.jupiter.api.Test;
 
 /** What a leader accepts depends on its topic. */

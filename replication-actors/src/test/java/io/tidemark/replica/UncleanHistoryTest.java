@@ -3,9 +3,9 @@ package io.tidemark.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

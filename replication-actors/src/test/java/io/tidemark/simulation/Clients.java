@@ -2,16 +2,16 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.DeleteRecordsRequest;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
@@ -11,7 +12,6 @@ import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.VoterChange;

@@ -1,10 +1,10 @@
 package io.tidemark.simulation;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.DeleteRecordsResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;

@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.Diverging;

@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.quorum.QuorumEffect;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.tidemark.simulation;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.log.ProducerStates.Verdict;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.CorruptRecordException;

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
@@ -9,7 +10,6 @@ import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
-import io.tidemark.protocol.ErrorCode;
 
 /** How two nodes can come to do the same work. */
 final class LeaseMistakes {

@@ -1,10 +1,10 @@
 package io.tidemark.simulation;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import java.util.List;
 import java.util.Map;
 

@@ -2,9 +2,9 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.simulation.Fault.Kind;
 import java.util.ArrayList;

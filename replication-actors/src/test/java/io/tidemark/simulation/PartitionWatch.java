@@ -1,11 +1,11 @@
 package io.tidemark.simulation;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.SimReplica;
 import java.util.HashMap;

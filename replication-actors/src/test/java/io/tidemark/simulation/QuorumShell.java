@@ -2,11 +2,11 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.protocol.ReplicaResponse;

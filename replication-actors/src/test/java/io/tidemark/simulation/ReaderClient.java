@@ -2,8 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.client.SimReader;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.client.core.SimReader;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest;

@@ -2,8 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;

@@ -2,6 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
@@ -13,9 +15,7 @@ import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;

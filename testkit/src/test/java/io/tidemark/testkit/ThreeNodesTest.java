@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.common.PartitionState;
 import io.tidemark.group.GroupRequests;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
-import io.tidemark.protocol.PartitionState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;

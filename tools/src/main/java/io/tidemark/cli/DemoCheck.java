@@ -8,7 +8,6 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.FetchResponse;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
@@ -50,7 +49,7 @@ final class DemoCheck {
     BitSet seen = new BitSet();
     long last = -1;
     for (long next = 0; next < end; ) {
-      FetchResponse response = await(reader.fetch(next));
+      PartitionReader.Batches response = await(reader.fetch(next));
       for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
         batch.validate();
         for (Record record : batch.records()) {

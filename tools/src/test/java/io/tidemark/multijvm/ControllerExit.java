@@ -4,7 +4,7 @@ import static io.tidemark.cluster.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

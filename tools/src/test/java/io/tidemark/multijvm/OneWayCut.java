@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.ProducerFailure;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

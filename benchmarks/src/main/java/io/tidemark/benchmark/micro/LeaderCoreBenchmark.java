@@ -1,12 +1,12 @@
 package io.tidemark.benchmark.micro;
 
+import io.tidemark.common.Acks;
+import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;

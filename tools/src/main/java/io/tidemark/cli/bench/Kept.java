@@ -3,7 +3,7 @@ package io.tidemark.cli.bench;
 import static io.tidemark.cli.local.Answers.await;
 
 import io.tidemark.client.PartitionReader;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -6,7 +6,7 @@ import io.tidemark.cli.local.AcksOption;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.time.Duration;

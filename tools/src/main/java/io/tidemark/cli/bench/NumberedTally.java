@@ -3,7 +3,6 @@ package io.tidemark.cli.bench;
 import static io.tidemark.cli.local.Answers.await;
 
 import io.tidemark.client.PartitionReader;
-import io.tidemark.protocol.FetchResponse;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
@@ -41,7 +40,7 @@ final class NumberedTally extends Tally {
       PartitionReader reader = await(cluster.client().reader(topic, partition));
       long end = await(reader.latest());
       for (long next = 0; next < end; ) {
-        FetchResponse response = await(reader.fetch(next));
+        PartitionReader.Batches response = await(reader.fetch(next));
         for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
           batch.validate();
           for (Record record : batch.records()) {

@@ -1,6 +1,6 @@
 package io.tidemark.cli.local;
 
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
 import java.util.function.Function;
 import picocli.CommandLine.ParameterException;
 

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.common.PartitionState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;

@@ -5,7 +5,6 @@ import static io.tidemark.cli.local.Answers.await;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.protocol.FetchResponse;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import java.security.MessageDigest;
@@ -40,7 +39,7 @@ public final class ReplicaContent {
     long until = System.nanoTime() + CATCH_UP_NANOS;
     long next = 0;
     while (next < end) {
-      FetchResponse response = await(reader.fetch(next));
+      PartitionReader.Batches response = await(reader.fetch(next));
       for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
         digest.update(batch.buffer().duplicate());
         next = batch.nextOffset();

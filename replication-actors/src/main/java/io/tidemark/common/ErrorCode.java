@@ -1,4 +1,4 @@
-package io.tidemark.protocol;
+package io.tidemark.common;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import java.util.HashMap;

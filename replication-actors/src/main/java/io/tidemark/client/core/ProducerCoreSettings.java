@@ -1,6 +1,6 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.common.Acks;
 import io.tidemark.record.Compression;
 import io.tidemark.settings.SettingsReader;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import java.util.Map;
  * @param requestTimeout after this time without an answer, a request counts as lost
  * @param retryBackoff the pause before a retry
  */
-record ProducerCoreSettings(
+public record ProducerCoreSettings(
     Acks acks,
     int batchBytes,
     Duration linger,
@@ -27,9 +27,10 @@ record ProducerCoreSettings(
     Duration requestTimeout,
     Duration retryBackoff) {
 
-  static final Map<String, Acks> ACKS = Map.of("all", Acks.ALL, "1", Acks.LEADER, "0", Acks.NONE);
+  public static final Map<String, Acks> ACKS =
+      Map.of("all", Acks.ALL, "1", Acks.LEADER, "0", Acks.NONE);
 
-  static ProducerCoreSettings from(SettingsReader read, String path) {
+  public static ProducerCoreSettings from(SettingsReader read, String path) {
     Duration delivery =
         millis(read, path + "delivery-timeout", Duration.ofMillis(1), Duration.ofDays(1));
     return new ProducerCoreSettings(

@@ -1,12 +1,12 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
-import io.tidemark.protocol.PartitionState;
 import java.util.List;
 import java.util.UUID;
 

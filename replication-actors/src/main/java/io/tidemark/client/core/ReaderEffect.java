@@ -1,11 +1,11 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ReplicaRequest;
 
 /** An action that a {@link ReaderCore} requests. */
-sealed interface ReaderEffect {
+public sealed interface ReaderEffect {
 
   /** The answer has the same {@code requestId}. */
   record Send(long requestId, int broker, ReplicaRequest<?> request) implements ReaderEffect {}

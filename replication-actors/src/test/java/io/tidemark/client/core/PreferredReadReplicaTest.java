@@ -1,13 +1,13 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
-import io.tidemark.protocol.PartitionState;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,4 +1,4 @@
-package io.tidemark.protocol;
+package io.tidemark.common;
 
 import java.util.List;
 

@@ -1,21 +1,22 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import static io.tidemark.client.ProducerFixture.SETTINGS;
-import static io.tidemark.client.ProducerFixture.batchOf;
-import static io.tidemark.client.ProducerFixture.lingering;
-import static io.tidemark.client.ProducerFixture.sequences;
+import static io.tidemark.client.core.ProducerFixture.SETTINGS;
+import static io.tidemark.client.core.ProducerFixture.batchOf;
+import static io.tidemark.client.core.ProducerFixture.lingering;
+import static io.tidemark.client.core.ProducerFixture.sequences;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.client.ProducerEffect.AskProducerId;
-import io.tidemark.client.ProducerEffect.Failed;
-import io.tidemark.client.ProducerEffect.Flushed;
-import io.tidemark.client.ProducerEffect.ForgetReplica;
-import io.tidemark.client.ProducerEffect.SendBatch;
-import io.tidemark.client.ProducerEffect.Succeeded;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.ProduceRequest.Acks;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.core.ProducerEffect.AskProducerId;
+import io.tidemark.client.core.ProducerEffect.Failed;
+import io.tidemark.client.core.ProducerEffect.Flushed;
+import io.tidemark.client.core.ProducerEffect.ForgetReplica;
+import io.tidemark.client.core.ProducerEffect.SendBatch;
+import io.tidemark.client.core.ProducerEffect.Succeeded;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Compression;
 import java.nio.ByteBuffer;
 import java.time.Duration;

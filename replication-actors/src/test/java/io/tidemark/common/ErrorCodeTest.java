@@ -1,4 +1,4 @@
-package io.tidemark.protocol;
+package io.tidemark.common;
 
 import static java.util.function.Function.identity;
 import static java.util.stream.Collectors.toMap;

@@ -1,13 +1,13 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.client.ProducerEffect.AskProducerId;
-import io.tidemark.client.ProducerEffect.AskTopic;
-import io.tidemark.client.ProducerEffect.Failed;
-import io.tidemark.client.ProducerEffect.Flushed;
-import io.tidemark.client.ProducerEffect.Settled;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.client.core.ProducerEffect.AskProducerId;
+import io.tidemark.client.core.ProducerEffect.AskTopic;
+import io.tidemark.client.core.ProducerEffect.Failed;
+import io.tidemark.client.core.ProducerEffect.Flushed;
+import io.tidemark.client.core.ProducerEffect.Settled;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ProduceResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import java.util.function.IntPredicate;
  * Records of a partition are acknowledged in order, and each is written once, despite changes of
  * leader.
  */
-final class ProducerCore {
+public final class ProducerCore {
   /** Interval of topic look-ups while a request is unanswered. */
   private static final long LOOK_UP_NANOS = 200_000_000;
 
@@ -59,13 +59,13 @@ final class ProducerCore {
   /**
    * @param firstPartition see {@link Partitioner}
    */
-  ProducerCore(String topic, ProducerCoreSettings settings, int firstPartition) {
+  public ProducerCore(String topic, ProducerCoreSettings settings, int firstPartition) {
     this.topic = topic;
     this.partitioner = new Partitioner(firstPartition);
     this.settings = settings;
   }
 
-  List<ProducerEffect> send(OutgoingRecord record, long now) {
+  public List<ProducerEffect> send(OutgoingRecord record, long now) {
     if (topicId == null) {
       early.add(new EarlyRecord(record, now));
       List<ProducerEffect> out = new ArrayList<>();
@@ -133,7 +133,7 @@ final class ProducerCore {
    * Sets a new producer ID for all partitions that need one. Each partition counts its own
    * sequences.
    */
-  List<ProducerEffect> producerIdGiven(long id, long now) {
+  public List<ProducerEffect> producerIdGiven(long id, long now) {
     List<ProducerEffect> out = new ArrayList<>();
     idAsked = false;
     List<PartitionQueue> waiting = List.copyOf(withoutId);
@@ -146,7 +146,7 @@ final class ProducerCore {
     return out;
   }
 
-  List<ProducerEffect> producerIdRefused() {
+  public List<ProducerEffect> producerIdRefused() {
     List<ProducerEffect> out = new ArrayList<>();
     idAsked = false;
     if (!withoutId.isEmpty()) {
@@ -158,7 +158,7 @@ final class ProducerCore {
   /**
    * @param id null when the broker does not know the topic
    */
-  List<ProducerEffect> topicDescribed(
+  public List<ProducerEffect> topicDescribed(
       UUID id, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
     List<ProducerEffect> out = new ArrayList<>();
     if (id == null || partitions.isEmpty()) {
@@ -191,7 +191,7 @@ final class ProducerCore {
     return out;
   }
 
-  List<ProducerEffect> answered(long requestId, ProduceResponse response, long now) {
+  public List<ProducerEffect> answered(long requestId, ProduceResponse response, long now) {
     List<ProducerEffect> out = new ArrayList<>();
     int partition = (int) (requestId % REQUEST_STRIDE);
     PartitionQueue queue = queues.get(partition);
@@ -203,7 +203,7 @@ final class ProducerCore {
     return out;
   }
 
-  List<ProducerEffect> flush(long token, long now) {
+  public List<ProducerEffect> flush(long token, long now) {
     List<ProducerEffect> out = new ArrayList<>();
     if (early.isEmpty()) {
       flushes.add(token, unsettled());
@@ -215,7 +215,7 @@ final class ProducerCore {
     return out;
   }
 
-  List<ProducerEffect> timePassed(long now) {
+  public List<ProducerEffect> timePassed(long now) {
     List<ProducerEffect> out = new ArrayList<>();
     lingersUntil = Long.MAX_VALUE;
     boolean waits = !early.isEmpty();
@@ -261,7 +261,7 @@ final class ProducerCore {
   }
 
   /** Fails all unacknowledged records, because the producer has ended. */
-  List<ProducerEffect> giveUp(String reason) {
+  public List<ProducerEffect> giveUp(String reason) {
     List<ProducerEffect> out = new ArrayList<>();
     giveUpEarly(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
     queues.forEach(queue -> queue.giveUp(reason, out));
@@ -286,14 +286,14 @@ final class ProducerCore {
    * When to call {@link #timePassed} next for a batch whose linger time ends; {@link
    * Long#MAX_VALUE} for none. Everything else may be about 10 ms late.
    */
-  long lingersUntil() {
+  public long lingersUntil() {
     return lingersUntil;
   }
 
   /**
    * Returns whether no record is unacknowledged, so that {@link #timePassed} need not be called.
    */
-  boolean isIdle() {
+  public boolean isIdle() {
     if (!early.isEmpty()) {
       return false;
     }

@@ -1,14 +1,14 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
@@ -109,7 +109,7 @@ class ReaderModelTest {
       return isCredulous
           ? new ReaderCore(0, -1, "") {
             @Override
-            void notBefore(int leaderEpoch) {}
+            public void notBefore(int leaderEpoch) {}
           }
           : new ReaderCore(0, -1, "");
     }

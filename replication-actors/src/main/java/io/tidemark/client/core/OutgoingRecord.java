@@ -1,4 +1,4 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import io.tidemark.record.Header;
 import io.tidemark.record.RecordBatchBuilder;
@@ -9,32 +9,38 @@ import java.util.List;
  * A serialized record before it is added to a batch. The batch then keeps only the callback, so
  * that unacknowledged records need little memory.
  */
-final class OutgoingRecord extends SendQueue.Item {
-  final int partition;
+public final class OutgoingRecord extends QueueItem {
+  public final int partition;
   final long timestamp;
   final ByteBuffer key;
   final ByteBuffer value;
   final List<Header> headers;
-  final SendCallback callback;
+  public final Object callback;
 
   /**
    * Maximum size of a batch with only this record. The record uses this much of the producer's
    * buffer until its callback has been called.
    */
-  final int bytes;
+  public final int bytes;
 
   /**
-   * @param record provides everything except the key and the value
+   * @param partition −1 for any
+   * @param callback returned with the result
    * @param key null for none
    * @param value null for none
    */
-  OutgoingRecord(
-      ProducerRecord<?, ?> record, ByteBuffer key, ByteBuffer value, SendCallback callback) {
-    this.partition = record.partition();
-    this.timestamp = record.timestamp();
+  public OutgoingRecord(
+      int partition,
+      long timestamp,
+      ByteBuffer key,
+      ByteBuffer value,
+      List<Header> headers,
+      Object callback) {
+    this.partition = partition;
+    this.timestamp = timestamp;
     this.key = key;
     this.value = value;
-    this.headers = record.headers();
+    this.headers = headers;
     this.callback = callback;
     this.bytes = RecordBatchBuilder.bytesOfOne(key, value, headers);
   }

@@ -1,15 +1,15 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.PartitionState;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.record.RecordBatches;
@@ -31,7 +31,7 @@ import java.util.UUID;
  * <p>Invariant: the reader never asks a leader with an older epoch than it has read, or than its
  * group has committed (KIP-320). A deposed leader may still answer, but its log may end earlier.
  */
-class ReaderCore {
+public class ReaderCore {
   private static final long LOOK_UP_NANOS = 200_000_000;
   private static final long BACK_OFF_NANOS = 50_000_000;
   private static final int MAX_WAIT_MS = 500;
@@ -98,7 +98,7 @@ class ReaderCore {
    * @param onlyBroker the replica to read from; −1 for the leader
    * @param rack the reader's rack; empty to read from the leader
    */
-  ReaderCore(int partition, int onlyBroker, String rack) {
+  public ReaderCore(int partition, int onlyBroker, String rack) {
     this.partition = partition;
     this.onlyBroker = onlyBroker;
     this.rack = rack;
@@ -107,7 +107,7 @@ class ReaderCore {
   /**
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
-  List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
+  public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
     notBefore(lastEpoch);
     wanted = new Wanted.Records(offset, lastEpoch, maxBytes);
     return step(now);
@@ -117,25 +117,25 @@ class ReaderCore {
    * Records that this leader epoch was read or committed, here or by others. Leaders of older
    * epochs are then ignored.
    */
-  void notBefore(int leaderEpoch) {
+  public void notBefore(int leaderEpoch) {
     leastEpoch = Math.max(leastEpoch, leaderEpoch);
     outstanding &= state == null || !isDeposed();
   }
 
-  int leastEpoch() {
+  public int leastEpoch() {
     return leastEpoch;
   }
 
   /**
    * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
    */
-  List<ReaderEffect> find(Position position, long timestamp, long now) {
+  public List<ReaderEffect> find(Position position, long timestamp, long now) {
     wanted = new Wanted.Offset(position, timestamp);
     return step(now);
   }
 
   /** Deletes the records before the offset; −1 deletes all committed records. */
-  List<ReaderEffect> deleteBefore(long offset, long now) {
+  public List<ReaderEffect> deleteBefore(long offset, long now) {
     wanted = new Wanted.Deletion(offset);
     return step(now);
   }
@@ -152,7 +152,7 @@ class ReaderCore {
   }
 
   /** Drops the current request, because the caller no longer waits. */
-  void giveUp() {
+  public void giveUp() {
     wanted = null;
     outstanding = false;
   }
@@ -238,7 +238,7 @@ class ReaderCore {
   /**
    * @param newState null when the broker does not know the topic or partition
    */
-  List<ReaderEffect> described(UUID id, PartitionState newState, long now) {
+  public List<ReaderEffect> described(UUID id, PartitionState newState, long now) {
     List<ReaderEffect> out = new ArrayList<>();
     heard = true;
     if (newState == null) {
@@ -278,7 +278,7 @@ class ReaderCore {
   }
 
   /** Handles a replica's answer. Answers to earlier requests are ignored. */
-  List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
+  public List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
     if (response instanceof FetchResponse fetch) {
       return fetched(answeredId, fetch, now);
     } else if (response instanceof ListOffsetsResponse list) {
@@ -402,7 +402,7 @@ class ReaderCore {
     lookUp(now, out);
   }
 
-  List<ReaderEffect> timePassed(long now) {
+  public List<ReaderEffect> timePassed(long now) {
     List<ReaderEffect> out = new ArrayList<>();
     if (wanted == null) {
       return out;
@@ -429,7 +429,7 @@ class ReaderCore {
     return out;
   }
 
-  ReaderEffect.Trouble trouble() {
+  public ReaderEffect.Trouble trouble() {
     if (!heard) {
       return new ReaderEffect.Trouble(
           ErrorCode.REQUEST_TIMED_OUT,
@@ -475,7 +475,7 @@ class ReaderCore {
     return all;
   }
 
-  boolean isIdle() {
+  public boolean isIdle() {
     return wanted == null;
   }
 }

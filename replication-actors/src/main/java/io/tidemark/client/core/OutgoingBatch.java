@@ -1,6 +1,6 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.client.ProducerEffect.Settled;
+import io.tidemark.client.core.ProducerEffect.Settled;
 import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.List;
  * is known.
  */
 final class OutgoingBatch {
-  private final List<SendCallback> callbacks;
+  private final List<Object> callbacks;
   private long reservedBytes;
   final long createdAt;
   RecordBatchBuilder builder;

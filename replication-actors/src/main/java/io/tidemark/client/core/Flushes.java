@@ -1,6 +1,6 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.client.ProducerEffect.Flushed;
+import io.tidemark.client.core.ProducerEffect.Flushed;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

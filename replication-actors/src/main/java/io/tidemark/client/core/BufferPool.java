@@ -1,4 +1,4 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import io.tidemark.record.ArrayPool;
 import java.util.ArrayDeque;

@@ -1,13 +1,13 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.client.ProducerEffect.Failed;
-import io.tidemark.client.ProducerEffect.ForgetReplica;
-import io.tidemark.client.ProducerEffect.SendBatch;
-import io.tidemark.client.ProducerEffect.Succeeded;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.client.core.ProducerEffect.Failed;
+import io.tidemark.client.core.ProducerEffect.ForgetReplica;
+import io.tidemark.client.core.ProducerEffect.SendBatch;
+import io.tidemark.client.core.ProducerEffect.Succeeded;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.RecordBatchBuilder;
 import java.util.ArrayDeque;

@@ -1,4 +1,4 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import java.nio.ByteBuffer;
 import java.util.function.IntPredicate;
@@ -8,7 +8,7 @@ import java.util.function.IntPredicate;
  * hash selects. Records without a key go to one partition until its batch is full or sent, and then
  * to the next (KIP-480).
  */
-final class Partitioner {
+public final class Partitioner {
   private static final int SEED = 0x9747b28c;
   private static final int M = 0x5bd1e995;
 
@@ -55,7 +55,7 @@ final class Partitioner {
   }
 
   /** MurmurHash2 by Austin Appleby, 32 bits, with Kafka's seed. */
-  static int murmur2(ByteBuffer key) {
+  public static int murmur2(ByteBuffer key) {
     int start = key.position();
     int length = key.remaining();
     int h = SEED ^ length;

@@ -1,11 +1,11 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ProduceRequest;
 import java.util.List;
 
 /** An action that the producer's core requests. */
-sealed interface ProducerEffect {
+public sealed interface ProducerEffect {
 
   /**
    * Sends the request to the broker that leads the partition. The answer has the same request ID.
@@ -26,7 +26,7 @@ sealed interface ProducerEffect {
    * @param callbacks the callbacks in the order of the records
    * @param reservedBytes total memory of the records in the producer's buffer
    */
-  record Settled(List<SendCallback> callbacks, long reservedBytes) {}
+  record Settled(List<Object> callbacks, long reservedBytes) {}
 
   /**
    * Consecutive records that were written.
@@ -34,7 +34,7 @@ sealed interface ProducerEffect {
    * @param baseOffset offset of the first record; −1 when unknown, as with acks=0
    */
   record Succeeded(Settled records, int partition, long baseOffset) implements ProducerEffect {
-    long offset(int index) {
+    public long offset(int index) {
       return baseOffset < 0 ? -1 : baseOffset + index;
     }
   }

@@ -1,10 +1,13 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.client.ProducerEffect.SendBatch;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.SendCallback;
+import io.tidemark.client.core.ProducerEffect.SendBatch;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
-import io.tidemark.protocol.PartitionState;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatch;
@@ -16,16 +19,16 @@ import java.util.List;
 import java.util.UUID;
 
 /** A producer's core on a topic of one partition, with the answers in the test's hands. */
-final class ProducerFixture {
+public final class ProducerFixture {
   /** A record that was sent: the core tells nobody, it only says who is to be told what. */
-  record Numbered(long number) implements SendCallback {
+  public record Numbered(long number) implements SendCallback {
     @Override
     public void onCompletion(RecordMetadata written, Throwable failure) {
       throw new AssertionError("called by the core");
     }
   }
 
-  static final long MS = 1_000_000;
+  public static final long MS = 1_000_000;
 
   /** Each record fills a batch, and so leaves at once. */
   static final int FULL_AT_ONCE = 1;
@@ -93,12 +96,19 @@ final class ProducerFixture {
     return token;
   }
 
-  static OutgoingRecord outgoing(ProducerRecord<ByteBuffer, ByteBuffer> record, long number) {
-    return new OutgoingRecord(record, record.key(), record.value(), new Numbered(number));
+  public static OutgoingRecord outgoing(
+      ProducerRecord<ByteBuffer, ByteBuffer> record, long number) {
+    return new OutgoingRecord(
+        record.partition(),
+        record.timestamp(),
+        record.key(),
+        record.value(),
+        record.headers(),
+        new Numbered(number));
   }
 
   /** The numbers of the records that share a fate. */
-  static List<Long> numbers(ProducerEffect.Settled records) {
+  public static List<Long> numbers(ProducerEffect.Settled records) {
     return records.callbacks().stream().map(it -> ((Numbered) it).number()).toList();
   }
 

@@ -1,12 +1,12 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.client.ProducerEffect.SendBatch;
-import io.tidemark.protocol.ErrorCode;
+import io.tidemark.client.core.ProducerEffect.SendBatch;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

@@ -1,14 +1,15 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
-import io.tidemark.client.ProducerEffect.AskProducerId;
-import io.tidemark.client.ProducerEffect.AskTopic;
-import io.tidemark.client.ProducerEffect.Failed;
-import io.tidemark.client.ProducerEffect.SendBatch;
-import io.tidemark.client.ProducerEffect.Succeeded;
-import io.tidemark.protocol.ErrorCode;
-import io.tidemark.protocol.PartitionState;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.core.ProducerEffect.AskProducerId;
+import io.tidemark.client.core.ProducerEffect.AskTopic;
+import io.tidemark.client.core.ProducerEffect.Failed;
+import io.tidemark.client.core.ProducerEffect.SendBatch;
+import io.tidemark.client.core.ProducerEffect.Succeeded;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceRequest.Acks;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.Compression;
 import java.nio.ByteBuffer;

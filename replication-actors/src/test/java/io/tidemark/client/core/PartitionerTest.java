@@ -1,7 +1,8 @@
-package io.tidemark.client;
+package io.tidemark.client.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.client.ProducerRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,0 +1,4 @@
+/**
+ * The public API for producers, consumers, readers and administration, and the actors behind it.
+ */
+package io.tidemark.client;
