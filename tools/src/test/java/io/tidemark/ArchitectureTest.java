@@ -95,10 +95,19 @@ class ArchitectureTest {
               Set.of("channel", "dispatch", "request", "wire", "protocol", "log", "record")),
           Map.entry("quorum", Set.of("replica", "protocol", "log", "record")),
           Map.entry("controller", Set.of("quorum", "replica", "wire", "protocol", "log", "record")),
-          Map.entry("group", Set.of("protocol")),
+          Map.entry("coordinator", Set.of()),
+          Map.entry("group", Set.of("coordinator", "protocol")),
           Map.entry(
               "broker",
-              Set.of("controller", "replica", "group", "request", "wire", "protocol", "record")),
+              Set.of(
+                  "controller",
+                  "coordinator",
+                  "replica",
+                  "group",
+                  "request",
+                  "wire",
+                  "protocol",
+                  "record")),
           // Keys and values of applications, as bytes.
           Map.entry("serialization", Set.of()),
           Map.entry(
@@ -178,6 +187,7 @@ class ArchitectureTest {
           "group",
           "broker",
           "common",
+          "coordinator",
           "client.core");
 
   private static final Set<String> WITHOUT_AKKA = Set.of("record", "protocol", "quorum", "group");
@@ -208,10 +218,10 @@ class ArchitectureTest {
           Map.entry("controller.ControllerReplica", "the controller's actor"),
           Map.entry("controller.QuorumTransport", "the refs of the other members"),
           Map.entry("broker.BrokerNode", "the broker's actor"),
-          Map.entry("broker.GroupCoordinators", "the group coordinator's actor"),
+          Map.entry("broker.Coordinators", "a coordinator's actor"),
           Map.entry("broker.LocalBroker", "the entrance, for any thread"),
           Map.entry("broker.LogShelf", "sets damaged logs aside, on the disk"),
-          Map.entry("broker.GroupReplica", "the replica below a coordinator, by its ref"));
+          Map.entry("broker.CoordinatorReplica", "the replica below a coordinator, by its ref"));
 
   private static JavaClasses classes;
 

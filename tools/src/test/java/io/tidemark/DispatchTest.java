@@ -27,7 +27,6 @@ class DispatchTest {
       Map.ofEntries(
           Map.entry("ActiveController ControllerRequest", "the quorum changes its voters"),
           Map.entry("MetadataImage MetadataRecord", "the others say nothing of the cluster"),
-          Map.entry("GroupCoordinator GroupRecord", "the other one says nothing of a group"),
           Map.entry("PartitionLog LogEvent", "no others free space on the disk"),
           Map.entry("LogAccess LogEvent", "no others change what the cache holds"),
           Map.entry("FollowerRole LogEvent", "no others take records away"),
@@ -38,7 +37,7 @@ class DispatchTest {
           Map.entry("LeaderRole ReplicaRequest", "refused with INVALID_REQUEST"),
           Map.entry("PartitionLeaderCore ReplicaRequest", "refused: partitions have no snapshots"),
           Map.entry("QuorumCore ReplicaResponse", "refused: members do not ask for them"),
-          Map.entry("GroupReplica ReplicaResponse", "refused: it does not ask for them"),
+          Map.entry("CoordinatorReplica ReplicaResponse", "refused: it does not ask for them"),
           Map.entry("ReaderCore ReplicaResponse", "refused: readers do not ask for them"),
           Map.entry("PendingProduces Verdict", "what is not refused is appended"),
           Map.entry("ClusterJoin Decision", "it waits"),

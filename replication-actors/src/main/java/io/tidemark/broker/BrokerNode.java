@@ -125,7 +125,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final BrokerCore core;
   private final ClockCheck clock = new ClockCheck();
   private final ActorRef<ControllerAnswered> answers;
-  private final ActorRef<GroupCoordinators.Command> groups;
+  private final ActorRef<Coordinators.Command> groups;
   private final RequestGate gate;
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
@@ -162,8 +162,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     this.answers = context.messageAdapter(ControllerAnswered.class, ControllerSaid::new);
     this.groups =
         context.spawn(
-            GroupCoordinators.create(
-                new GroupCoordinators.Setup(self, running::find, setup.groups())),
+            Coordinators.create(
+                new Coordinators.Setup<>(self, running::find, new GroupsKind(setup.groups()))),
             "groups");
     timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));
   }
@@ -209,7 +209,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onImageChanged(ImageChanged changed) {
     imageObserver.accept(changed.image());
-    groups.tell(new GroupCoordinators.ImageChanged(changed.image()));
+    groups.tell(new Coordinators.ImageChanged(changed.image()));
     return run(new BrokerInput.MetadataChanged(changed.image()));
   }
 
@@ -239,7 +239,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onGroup(Group ask) {
-    groups.tell(new GroupCoordinators.Asked(ask.request(), ask.answer()));
+    groups.tell(new Coordinators.Asked<>(ask.request(), ask.answer()));
     return run(new BrokerInput.TopicWanted(CreateGroupsTopic.NAME));
   }
 

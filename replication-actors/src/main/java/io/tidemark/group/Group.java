@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;

@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.coordinator.CoordinatorRecord;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
@@ -7,16 +8,8 @@ import java.util.List;
 /**
  * The records of the groups' internal topic. Applying them in order gives a coordinator's state.
  * Each record replaces earlier ones about the same object.
- *
- * <p>Each record contains the leader epoch for which it was created. If its batch has another
- * epoch, the record comes from a coordinator that had already lost its leadership, and is ignored.
  */
-public sealed interface GroupRecord {
-
-  int epoch();
-
-  /** An upper estimate of its size in the log, in bytes. */
-  int estimatedBytes();
+public sealed interface GroupRecord extends CoordinatorRecord {
 
   /**
    * The first record of a coordinator. When it is committed, the coordinator can read all earlier

@@ -1,16 +1,13 @@
 package io.tidemark.group;
 
+import io.tidemark.coordinator.CoordinatorSettings;
+
 /**
  * @param maxGroups maximum number of groups per coordinator
  * @param maxMembers maximum number of members per group
  * @param maxMembershipBytes maximum size of the IDs and topics of a group's members, because one
  *     record contains them
- * @param maxPendingReplies maximum number of requests that wait for the log
- * @param appendBytes maximum size of a batch
- * @param rewriteBytes number of bytes after which the whole state is written again, so that the
- *     older log can be deleted
- * @param retryBackoffMs pause before a batch is repeated that failed because too few replicas were
- *     in sync
+ * @param log limits of the coordinator's log
  * @param offsetsRetentionMs how long offsets are kept after the last member has left and the last
  *     commit was made (KIP-211)
  */
@@ -18,17 +15,14 @@ public record GroupSettings(
     int maxGroups,
     int maxMembers,
     int maxMembershipBytes,
-    int maxPendingReplies,
-    int appendBytes,
-    long rewriteBytes,
-    int retryBackoffMs,
+    CoordinatorSettings log,
     long offsetsRetentionMs) {
 
   private static final long SEVEN_DAYS_MS = 7 * 24 * 3_600_000L;
 
   /** With these limits, a group with 10,000 partitions fits into one batch. */
   public static final GroupSettings DEFAULT =
-      new GroupSettings(10_000, 1_000, 256 << 10, 10_000, 256 << 10, 4 << 20, 100, SEVEN_DAYS_MS);
+      new GroupSettings(10_000, 1_000, 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
 
   /** With a shorter timeout, a pause of a healthy member would look like its death. */
   public static final int MIN_SESSION_TIMEOUT_MS = 1_000;
@@ -36,14 +30,6 @@ public record GroupSettings(
   public static final int MAX_SESSION_TIMEOUT_MS = 300_000;
 
   public GroupSettings withOffsetsRetention(long ms) {
-    return new GroupSettings(
-        maxGroups,
-        maxMembers,
-        maxMembershipBytes,
-        maxPendingReplies,
-        appendBytes,
-        rewriteBytes,
-        retryBackoffMs,
-        ms);
+    return new GroupSettings(maxGroups, maxMembers, maxMembershipBytes, log, ms);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.group;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.group.GroupRecord.GroupChanged;
 import io.tidemark.group.GroupRecord.GroupExpired;
 import io.tidemark.group.GroupRecord.GroupIdle;

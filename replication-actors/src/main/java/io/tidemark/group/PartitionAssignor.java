@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -174,7 +174,7 @@ class GroupCoordinatorsTest {
   private final AtomicInteger failures = new AtomicInteger();
   private ActorTestKit kit;
   private TestProbe<GroupAnswered> member;
-  private ActorRef<GroupCoordinators.Command> coordinators;
+  private ActorRef<Coordinators.Command> coordinators;
   private long requests;
 
   @BeforeEach
@@ -184,8 +184,8 @@ class GroupCoordinatorsTest {
     List<ActorRef<ReplicaMessage>> refs = List.of(spawned(replica), spawned(second));
     coordinators =
         kit.spawn(
-            GroupCoordinators.create(
-                new GroupCoordinators.Setup(
+            Coordinators.create(
+                new Coordinators.Setup<>(
                     SELF,
                     partition -> {
                       if (failures.getAndDecrement() > 0) {
@@ -193,7 +193,7 @@ class GroupCoordinatorsTest {
                       }
                       return refs.get(partition.partition());
                     },
-                    GroupSettings.DEFAULT)));
+                    new GroupsKind(GroupSettings.DEFAULT))));
   }
 
   private ActorRef<ReplicaMessage> spawned(Replica behind) {
@@ -211,7 +211,7 @@ class GroupCoordinatorsTest {
   }
 
   private void leads(int broker, int epoch) {
-    coordinators.tell(new GroupCoordinators.ImageChanged(image(broker, epoch)));
+    coordinators.tell(new Coordinators.ImageChanged(image(broker, epoch)));
   }
 
   private static MetadataImage image(int broker, int epoch) {
@@ -235,7 +235,7 @@ class GroupCoordinatorsTest {
   private GroupResponse ask(GroupRequest request) {
     long id = ++requests;
     coordinators.tell(
-        new GroupCoordinators.Asked(
+        new Coordinators.Asked<GroupRequest, GroupResponse>(
             request, response -> member.getRef().tell(new GroupAnswered(id, response))));
     GroupAnswered answer = member.receiveMessage(PATIENCE);
     assertEquals(id, answer.requestId());
@@ -331,7 +331,7 @@ class GroupCoordinatorsTest {
     MetadataImage one = image(SELF, 1);
     PartitionState led = one.partition(new PartitionId(GROUPS, 0));
     PartitionChanged another = new PartitionChanged(new PartitionId(GROUPS, 1), led);
-    coordinators.tell(new GroupCoordinators.ImageChanged(one.apply(one.nextOffset(), another)));
+    coordinators.tell(new Coordinators.ImageChanged(one.apply(one.nextOffset(), another)));
     member.awaitAssert(
         PATIENCE,
         () -> {

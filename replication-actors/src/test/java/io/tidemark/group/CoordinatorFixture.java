@@ -2,7 +2,10 @@ package io.tidemark.group;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.group.GroupCoordinator.StoredRecord;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
+import io.tidemark.coordinator.CoordinatorEffect;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
@@ -30,10 +33,10 @@ final class CoordinatorFixture {
 
   static final UUID TOPIC = new UUID(7, 7);
 
-  final List<StoredRecord> log = new ArrayList<>();
+  final List<StoredRecord<GroupRecord>> log = new ArrayList<>();
   final Map<Long, GroupResponse> replies = new HashMap<>();
   final Map<String, Assigned> last = new HashMap<>();
-  GroupCoordinator core;
+  Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
   long deletedBefore = -1;
   long now;
   private List<GroupRecord> held;
@@ -64,7 +67,7 @@ final class CoordinatorFixture {
   }
 
   void lead(int epoch, int partitions) {
-    core = new GroupCoordinator(epoch, settings);
+    core = GroupCoordinator.create(epoch, settings);
     topic(partitions);
     perform(core.start());
   }
@@ -97,27 +100,28 @@ final class CoordinatorFixture {
   private void write(List<GroupRecord> records) {
     long base = end();
     for (GroupRecord record : records) {
-      log.add(new StoredRecord(end(), core.epoch(), record));
+      log.add(new StoredRecord<>(end(), core.epoch(), record));
     }
-    perform(core.appended(base, now));
+    perform(core.appended(base));
   }
 
   private long end() {
     return log.isEmpty() ? 0 : log.get(log.size() - 1).offset() + 1;
   }
 
-  private void perform(List<GroupEffect> effects) {
-    for (GroupEffect effect : effects) {
-      if (effect instanceof GroupEffect.Append append) {
+  private void perform(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
+    for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
+      if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
         held = append.records();
         if (!holding) {
           commit();
         }
-      } else if (effect instanceof GroupEffect.Read) {
+      } else if (effect instanceof CoordinatorEffect.Read) {
         perform(core.read(List.copyOf(log), end(), now));
-      } else if (effect instanceof GroupEffect.Reply reply) {
+      } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
         replies.put(reply.token(), reply.response());
-      } else if (effect instanceof GroupEffect.DeleteBefore delete) {
+      } else if (effect
+          instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
         deletedBefore = delete.offset();
       }
     }

@@ -9,7 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.group.GroupCoordinator.StoredRecord;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
+import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.group.GroupRecord.GroupIdle;
 import io.tidemark.group.GroupRecord.OffsetsCommitted;
 import io.tidemark.protocol.CommittedOffset;
@@ -188,7 +189,7 @@ class GroupCoordinatorTest {
     coordinator.join("a");
     GroupRecord late =
         new OffsetsCommitted(1, GROUP, List.of(new CommittedOffset(partition(0), 99, 3)));
-    coordinator.log.add(new StoredRecord(coordinator.log.size(), 2, late));
+    coordinator.log.add(new StoredRecord<>(coordinator.log.size(), 2, late));
 
     coordinator.lead(3, 4);
 
@@ -214,7 +215,9 @@ class GroupCoordinatorTest {
   void the_state_is_written_anew_before_the_older_log_goes() {
     CoordinatorFixture small =
         new CoordinatorFixture()
-            .with(new GroupSettings(10, 10, 1 << 16, 100, 1 << 10, 2_000, 100, 60_000));
+            .with(
+                new GroupSettings(
+                    10, 10, 1 << 16, new CoordinatorSettings(100, 1 << 10, 2_000, 100), 60_000));
     small.lead(1, 4);
     small.join("a");
     for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
@@ -232,7 +235,9 @@ class GroupCoordinatorTest {
   private static CoordinatorFixture underLoad() {
     CoordinatorFixture busy =
         new CoordinatorFixture()
-            .with(new GroupSettings(100, 10, 1 << 16, 1_000, 1 << 10, 2_000, 100, 60_000));
+            .with(
+                new GroupSettings(
+                    100, 10, 1 << 16, new CoordinatorSettings(1_000, 1 << 10, 2_000, 100), 60_000));
     busy.lead(1, 4);
     busy.hold();
     for (int i = 0; i < 60; i++) {
@@ -377,7 +382,9 @@ class GroupCoordinatorTest {
   void since_when_a_group_is_idle_is_written_anew_too() {
     CoordinatorFixture small =
         new CoordinatorFixture()
-            .with(new GroupSettings(10, 10, 1 << 16, 100, 1 << 10, 2_000, 100, 60_000));
+            .with(
+                new GroupSettings(
+                    10, 10, 1 << 16, new CoordinatorSettings(100, 1 << 10, 2_000, 100), 60_000));
     small.lead(1, 4);
     small.commit("", 0, 1, 5);
     small.pass(1);
@@ -409,7 +416,9 @@ class GroupCoordinatorTest {
   void a_group_takes_no_more_members_than_its_record_can_hold() {
     CoordinatorFixture small =
         new CoordinatorFixture()
-            .with(new GroupSettings(1, 2, 1 << 16, 100, 1 << 10, 1 << 20, 100, 60_000));
+            .with(
+                new GroupSettings(
+                    1, 2, 1 << 16, new CoordinatorSettings(100, 1 << 10, 1 << 20, 100), 60_000));
     small.lead(1, 4);
     small.join("a");
     small.join("b");

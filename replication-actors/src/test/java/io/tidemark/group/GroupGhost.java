@@ -3,7 +3,7 @@ package io.tidemark.group;
 import static io.tidemark.group.GroupSimulation.check;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.group.GroupCoordinator.StoredRecord;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.group.GroupRecord.GroupChanged;
 import io.tidemark.group.GroupRecord.GroupExpired;
 import io.tidemark.group.GroupRecord.GroupIdle;
@@ -69,7 +69,7 @@ final class GroupGhost {
   /**
    * Of the log, in its order; those of coordinators that had lost their leadership do not count.
    */
-  void committed(StoredRecord stored) {
+  void committed(StoredRecord<GroupRecord> stored) {
     if (stored.record().epoch() != stored.batchEpoch()) {
       sim.count("record-of-older-epoch");
       return;
@@ -113,7 +113,7 @@ final class GroupGhost {
    * A coordinator that has read its log knows the offsets of all groups. One that is about to
    * expire may be gone with the older log already.
    */
-  void compare(GroupSimulation.Coordinator coordinator) {
+  void compare(GroupSimulation.Leader coordinator) {
     others.forEach(
         (group, known) -> {
           if (sim.now / GroupSimulation.MS

@@ -3,7 +3,7 @@ package io.tidemark.group;
 import static io.tidemark.group.GroupSimulation.MS;
 import static io.tidemark.group.GroupSimulation.check;
 
-import io.tidemark.group.GroupCoordinator.StoredRecord;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class GroupLog {
   private final GroupSimulation sim;
-  private final List<StoredRecord> records = new ArrayList<>();
+  private final List<StoredRecord<GroupRecord>> records = new ArrayList<>();
   private long start;
   private long committed;
 
@@ -27,7 +27,7 @@ final class GroupLog {
     return start + records.size();
   }
 
-  void append(GroupSimulation.Coordinator coordinator, List<GroupRecord> added) {
+  void append(GroupSimulation.Leader coordinator, List<GroupRecord> added) {
     if (coordinator.broker != sim.leader) {
       sim.after(MS, coordinator::stop);
       return;
@@ -41,14 +41,13 @@ final class GroupLog {
     int batchEpoch = sim.epoch;
     for (GroupRecord record : added) {
       GroupRecord stored = GroupRecordCodec.decode(GroupRecordCodec.encode(record));
-      records.add(new StoredRecord(end(), batchEpoch, stored));
+      records.add(new StoredRecord<>(end(), batchEpoch, stored));
     }
     long last = end();
     sim.after((1 + sim.random.nextInt(40)) * MS, () -> commit(coordinator, base, last, batchEpoch));
   }
 
-  private void commit(
-      GroupSimulation.Coordinator coordinator, long base, long last, int batchEpoch) {
+  private void commit(GroupSimulation.Leader coordinator, long base, long last, int batchEpoch) {
     if (batchEpoch != sim.epoch) {
       coordinator.stop();
       return;
@@ -76,7 +75,7 @@ final class GroupLog {
 
   private void advance(long to) {
     while (committed < to) {
-      StoredRecord next = records.get((int) (committed - start));
+      StoredRecord<GroupRecord> next = records.get((int) (committed - start));
       committed++;
       sim.ghost.committed(next);
     }
@@ -101,7 +100,7 @@ final class GroupLog {
   }
 
   /** Committed ones only. */
-  List<StoredRecord> read(long from, int most) {
+  List<StoredRecord<GroupRecord>> read(long from, int most) {
     long first = Math.max(from, start);
     long last = Math.min(committed, first + most);
     return first >= last

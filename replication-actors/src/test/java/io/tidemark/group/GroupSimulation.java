@@ -1,6 +1,10 @@
 package io.tidemark.group;
 
-import io.tidemark.group.GroupCoordinator.StoredRecord;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
+import io.tidemark.coordinator.CoordinatorEffect;
+import io.tidemark.coordinator.CoordinatorSettings;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
@@ -49,19 +53,25 @@ public final class GroupSimulation {
   }
 
   /** A coordinator and the log's leader below it, as its broker believes. */
-  final class Coordinator {
+  final class Leader {
     final int broker;
-    final GroupCoordinator core;
+    final Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
     private final Map<Long, Answer> asked = new HashMap<>();
     private long nextToken;
     private long lastBatch;
     boolean gone;
 
-    Coordinator(int broker, int epoch) {
+    Leader(int broker, int epoch) {
       this.broker = broker;
       this.core =
-          new GroupCoordinator(
-              epoch, new GroupSettings(60, 50, 1 << 16, 100, 1 << 10, 6_000, 100, RETENTION_MS));
+          GroupCoordinator.create(
+              epoch,
+              new GroupSettings(
+                  60,
+                  50,
+                  1 << 16,
+                  new CoordinatorSettings(100, 1 << 10, 6_000, 100),
+                  RETENTION_MS));
       core.topicsChanged(topics());
       perform(core.start());
       tick();
@@ -95,15 +105,16 @@ public final class GroupSimulation {
       }
     }
 
-    private void perform(List<GroupEffect> effects) {
-      for (GroupEffect effect : effects) {
-        if (effect instanceof GroupEffect.Append append) {
+    private void perform(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
+      for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
+        if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
           log.append(this, append.records());
-        } else if (effect instanceof GroupEffect.Read read) {
+        } else if (effect instanceof CoordinatorEffect.Read<GroupResponse, GroupRecord> read) {
           after(random.nextInt(30) * MS, () -> read(read.offset()));
-        } else if (effect instanceof GroupEffect.Reply reply) {
+        } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
           asked.remove(reply.token()).accept(reply.response());
-        } else if (effect instanceof GroupEffect.DeleteBefore delete) {
+        } else if (effect
+            instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
           boolean late = mutant == Mutant.CUT_OFF_AFTER_THE_LIST;
           log.deleteBefore(late ? lastBatch : delete.offset());
           count("log-start-advanced");
@@ -119,7 +130,7 @@ public final class GroupSimulation {
         perform(core.read(List.of(), Long.MAX_VALUE, now));
         return;
       }
-      List<StoredRecord> records = log.read(offset, 1 + random.nextInt(20));
+      List<StoredRecord<GroupRecord>> records = log.read(offset, 1 + random.nextInt(20));
       long next = records.isEmpty() ? offset : records.get(records.size() - 1).offset() + 1;
       count("loaded");
       perform(core.read(records, next, now));
@@ -131,7 +142,7 @@ public final class GroupSimulation {
     void appended(long baseOffset) {
       if (!gone) {
         lastBatch = baseOffset;
-        perform(core.appended(baseOffset, now));
+        perform(core.appended(baseOffset));
       }
     }
 
@@ -152,7 +163,7 @@ public final class GroupSimulation {
   final Map<String, Long> coverage;
   final Map<String, SimulatedMember> members = new TreeMap<>();
   private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private final Map<Integer, Coordinator> coordinators = new HashMap<>();
+  private final Map<Integer, Leader> coordinators = new HashMap<>();
   private long order;
   long now;
   int partitions;
@@ -283,7 +294,7 @@ public final class GroupSimulation {
         if (partitions < 8) {
           count("partition-added");
           partitions++;
-          coordinators.values().forEach(Coordinator::topicsChanged);
+          coordinators.values().forEach(Leader::topicsChanged);
         }
       }
       case 9 -> {
@@ -304,7 +315,7 @@ public final class GroupSimulation {
   /** The old leader does not hear of it at once, if it lives. */
   private void failOver(int broker) {
     count("fail-over");
-    Coordinator old = coordinators.get(leader);
+    Leader old = coordinators.get(leader);
     leader = broker;
     epoch++;
     log.failOver();
@@ -324,15 +335,15 @@ public final class GroupSimulation {
   }
 
   private void start(int broker) {
-    Coordinator before = coordinators.get(broker);
+    Leader before = coordinators.get(broker);
     if (before != null) {
       before.stop();
     }
-    coordinators.put(broker, new Coordinator(broker, epoch));
+    coordinators.put(broker, new Leader(broker, epoch));
   }
 
   /** It is not known what became of its append; the same broker may go on in the same epoch. */
-  void unknown(Coordinator coordinator) {
+  void unknown(Leader coordinator) {
     coordinator.stop();
     if (coordinators.get(coordinator.broker) == coordinator && leader == coordinator.broker) {
       count("coordinator-anew");
@@ -344,7 +355,7 @@ public final class GroupSimulation {
   void ask(int broker, GroupRequest request, Answer answer) {
     send(
         () -> {
-          Coordinator coordinator = coordinators.get(broker);
+          Leader coordinator = coordinators.get(broker);
           if (coordinator == null || coordinator.gone) {
             return;
           }
@@ -377,7 +388,7 @@ public final class GroupSimulation {
   }
 
   /** As if the member had given up at once what it was told to give up. */
-  private static void giveUpFor(Coordinator coordinator, Heartbeat asked, Assigned answer) {
+  private static void giveUpFor(Leader coordinator, Heartbeat asked, Assigned answer) {
     if (answer.partitions() == null || coordinator.gone) {
       return;
     }

@@ -3,6 +3,7 @@ package io.tidemark.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.coordinator;
 
 import java.util.UUID;
 

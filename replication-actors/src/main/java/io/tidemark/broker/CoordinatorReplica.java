@@ -3,17 +3,14 @@ package io.tidemark.broker;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.group.GroupCoordinator;
-import io.tidemark.group.GroupCoordinator.StoredRecord;
-import io.tidemark.group.GroupEffect;
-import io.tidemark.group.GroupRecord;
-import io.tidemark.group.GroupRecordCodec;
-import io.tidemark.group.GroupSettings;
-import io.tidemark.group.TopicPartitions;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
+import io.tidemark.coordinator.CoordinatorEffect;
+import io.tidemark.coordinator.CoordinatorRecord;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
@@ -39,11 +36,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a {@link GroupCoordinator} with the replica that stores its log. That replica is the
- * leader of the partition on the same node, so no message between them is lost.
+ * Connects a {@link Coordinator} with the replica that stores its log. That replica is the leader
+ * of the partition on the same node, so no message between them is lost.
  */
-final class GroupReplica {
-  private static final Logger LOG = LoggerFactory.getLogger(GroupReplica.class);
+final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
+  private static final Logger LOG = LoggerFactory.getLogger(CoordinatorReplica.class);
   private static final int FETCH_BYTES = 1 << 20;
   private static final long RETRY_NANOS = 100_000_000;
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
@@ -53,8 +50,9 @@ final class GroupReplica {
 
   private final PartitionId id;
   private final ActorRef<ReplicaMessage.Reply> answers;
-  private final GroupCoordinator core;
-  private final Map<Long, Consumer<GroupResponse>> asks = new HashMap<>();
+  private final CoordinatorKind<Q, A, R> kind;
+  private final Coordinator<Q, A, R> core;
+  private final Map<Long, Consumer<A>> asks = new HashMap<>();
   private ActorRef<ReplicaMessage> replica;
   private long nextToken;
   private long awaited = -1;
@@ -63,11 +61,15 @@ final class GroupReplica {
   private boolean unreadable;
   private boolean failed;
 
-  GroupReplica(
-      PartitionId id, int epoch, GroupSettings settings, ActorRef<ReplicaMessage.Reply> answers) {
+  CoordinatorReplica(
+      PartitionId id,
+      int epoch,
+      CoordinatorKind<Q, A, R> kind,
+      ActorRef<ReplicaMessage.Reply> answers) {
     this.id = id;
     this.answers = answers;
-    this.core = new GroupCoordinator(epoch, settings);
+    this.core = kind.create(id, epoch);
+    this.kind = kind;
   }
 
   PartitionId id() {
@@ -105,7 +107,7 @@ final class GroupReplica {
     perform(core.topicsChanged(topics));
   }
 
-  void asked(GroupCoordinators.Asked ask, long now) {
+  void asked(Coordinators.Asked<Q, A> ask, long now) {
     long token = nextToken++;
     asks.put(token, ask.answer());
     perform(core.on(token, ask.request(), now));
@@ -139,7 +141,7 @@ final class GroupReplica {
 
   private void produced(ProduceResponse response, long now) {
     if (response.error() == ErrorCode.NONE) {
-      perform(core.appended(response.baseOffset(), now));
+      perform(core.appended(response.baseOffset()));
     } else if (response.error() == ErrorCode.NOT_ENOUGH_REPLICAS || core.isStarting()) {
       // Either nothing was written, or a second write does no harm.
       core.appendRefused(now);
@@ -171,13 +173,14 @@ final class GroupReplica {
 
   /**
    * Retries until the log is readable. Unreadable records are not skipped, because they may contain
-   * offsets of groups. Only the groups of this partition have to wait.
+   * committed state. Only the requests for this partition have to wait.
    */
   private void waitUnreadable(Object reason, long now) {
     if (!unreadable) {
       LOG.error(
-          "Group coordinator for partition {} cannot start in epoch {}, and retries every 5 s: its"
+          "Coordinator for {}-{} cannot start in epoch {}, and retries every 5 s: its"
               + " log cannot be read: {}",
+          kind.topic(),
           id.partition(),
           epoch(),
           reason);
@@ -187,7 +190,7 @@ final class GroupReplica {
   }
 
   private void taken(ByteBuffer batches, long highWatermark, long now) {
-    List<StoredRecord> records = new ArrayList<>();
+    List<StoredRecord<R>> records = new ArrayList<>();
     long next = readFrom;
     try {
       for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
@@ -213,24 +216,24 @@ final class GroupReplica {
     perform(core.read(records, next, now));
   }
 
-  private static StoredRecord stored(Record record, int batchEpoch) {
+  private StoredRecord<R> stored(Record record, int batchEpoch) {
     if (record.value() == null) {
-      throw new IllegalArgumentException("invalid group record at offset " + record.offset());
+      throw new IllegalArgumentException("record without a value at offset " + record.offset());
     }
     byte[] bytes = new byte[record.value().remaining()];
     record.value().duplicate().get(bytes);
-    return new StoredRecord(record.offset(), batchEpoch, GroupRecordCodec.decode(bytes));
+    return new StoredRecord<>(record.offset(), batchEpoch, kind.decode(bytes));
   }
 
-  private void perform(List<GroupEffect> effects) {
-    for (GroupEffect effect : effects) {
-      if (effect instanceof GroupEffect.Append append) {
+  private void perform(List<CoordinatorEffect<A, R>> effects) {
+    for (CoordinatorEffect<A, R> effect : effects) {
+      if (effect instanceof CoordinatorEffect.Append<A, R> append) {
         append(append.records());
-      } else if (effect instanceof GroupEffect.Read read) {
+      } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
-      } else if (effect instanceof GroupEffect.Reply reply) {
+      } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
         asks.remove(reply.token()).accept(reply.response());
-      } else if (effect instanceof GroupEffect.DeleteBefore delete) {
+      } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
         ask(
             REQUESTS.incrementAndGet(),
             new DeleteRecordsRequest(id, core.epoch(), delete.offset()));
@@ -240,14 +243,11 @@ final class GroupReplica {
     }
   }
 
-  private void append(List<GroupRecord> records) {
+  private void append(List<R> records) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
-    for (GroupRecord record : records) {
+    for (R record : records) {
       batch.append(
-          System.currentTimeMillis(),
-          null,
-          ByteBuffer.wrap(GroupRecordCodec.encode(record)),
-          List.of());
+          System.currentTimeMillis(), null, ByteBuffer.wrap(kind.encode(record)), List.of());
     }
     awaited = REQUESTS.incrementAndGet();
     ask(awaited, new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)));

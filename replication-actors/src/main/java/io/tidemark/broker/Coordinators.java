@@ -13,12 +13,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
-import io.tidemark.group.GroupRequests;
-import io.tidemark.group.GroupSettings;
-import io.tidemark.group.TopicPartitions;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.GroupResponse;
+import io.tidemark.coordinator.CoordinatorRecord;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
@@ -28,24 +24,27 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A broker's group coordinators. There is one for each partition of the internal topic that the
- * broker leads, and a new one for each leader epoch.
+ * A broker's coordinators of one kind. There is one for each partition of its internal topic that
+ * the broker leads, and a new one for each leader epoch.
  */
-final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command> {
+final class Coordinators<Q, A, R extends CoordinatorRecord>
+    extends AbstractBehavior<Coordinators.Command> {
 
   sealed interface Command {}
 
   record ImageChanged(MetadataImage image) implements Command {}
 
-  /** A request to a group's coordinator, which may be on another broker. */
-  record Asked(GroupRequest request, Consumer<GroupResponse> answer) implements Command {}
+  /** A request to a coordinator of this actor's kind, which may be on another broker. */
+  record Asked<Q, A>(Q request, Consumer<A> answer) implements Command {}
 
   /**
    * @param self the broker's ID
    * @param replicas finds the broker's replicas; returns null for one that does not run
    */
-  record Setup(
-      int self, Function<PartitionId, ActorRef<ReplicaMessage>> replicas, GroupSettings settings) {}
+  record Setup<Q, A, R extends CoordinatorRecord>(
+      int self,
+      Function<PartitionId, ActorRef<ReplicaMessage>> replicas,
+      CoordinatorKind<Q, A, R> kind) {}
 
   private record Answered(ReplicaMessage.Reply reply) implements Command {}
 
@@ -62,33 +61,36 @@ final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command
   private final int self;
   private final Function<PartitionId, ActorRef<ReplicaMessage>> replicas;
   private final ActorRef<ReplicaMessage.Reply> answers;
-  private final Map<Integer, GroupReplica> led = new HashMap<>();
+  private final Map<Integer, CoordinatorReplica<Q, A, R>> led = new HashMap<>();
   private final long origin = System.nanoTime();
-  private final GroupSettings settings;
+  private final CoordinatorKind<Q, A, R> kind;
   private final Known known;
   private MetadataImage image = MetadataImage.EMPTY;
 
-  private GroupCoordinators(
-      ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup, Known known) {
+  private Coordinators(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      Setup<Q, A, R> setup,
+      Known known) {
     super(context);
-    context.setLoggerName(GroupCoordinators.class);
+    context.setLoggerName(Coordinators.class);
     this.timers = timers;
     this.self = setup.self();
     this.replicas = setup.replicas();
-    this.settings = setup.settings();
+    this.kind = setup.kind();
     this.known = known;
     this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
     onImageChanged(new ImageChanged(known.image));
   }
 
   /** Restarts after a failure and reads the state from the log. */
-  static Behavior<Command> create(Setup setup) {
+  static <Q, A, R extends CoordinatorRecord> Behavior<Command> create(Setup<Q, A, R> setup) {
     Known known = new Known();
     return Behaviors.supervise(
             Behaviors.<Command>setup(
                 context ->
                     Behaviors.withTimers(
-                        timers -> new GroupCoordinators(context, timers, setup, known))))
+                        timers -> new Coordinators<>(context, timers, setup, known))))
         .onFailure(SupervisorStrategy.restartWithBackoff(TICK, Duration.ofSeconds(10), 0.1));
   }
 
@@ -108,11 +110,11 @@ final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command
     image = changed.image();
     known.image = image;
     boolean started = false;
-    Topic topic = image.topicsByName().get(CreateGroupsTopic.NAME);
+    Topic topic = image.topicsByName().get(kind.topic());
     for (int i = 0; topic != null && i < topic.partitions(); i++) {
       PartitionId id = new PartitionId(topic.id(), i);
       PartitionState state = image.partition(id);
-      GroupReplica running = led.get(i);
+      CoordinatorReplica<Q, A, R> running = led.get(i);
       boolean leads = state.leader() == self;
       if (running != null && (!leads || running.epoch() != state.leaderEpoch())) {
         led.remove(i).stop();
@@ -120,7 +122,7 @@ final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command
       }
       if (leads && running == null) {
         started = true;
-        led.put(i, new GroupReplica(id, state.leaderEpoch(), settings, answers));
+        led.put(i, new CoordinatorReplica<>(id, state.leaderEpoch(), kind, answers));
       }
     }
     if (started || before.topicsByName() != image.topicsByName()) {
@@ -147,33 +149,30 @@ final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command
         .topicsByName()
         .forEach(
             (name, topic) -> {
-              if (!name.equals(CreateGroupsTopic.NAME)) {
+              if (!name.equals(kind.topic())) {
                 topics.put(name, new TopicPartitions(topic.id(), topic.partitions()));
               }
             });
     return topics;
   }
 
-  private Behavior<Command> onAsked(Asked asked) {
-    Topic topic = image.topicsByName().get(CreateGroupsTopic.NAME);
-    GroupReplica replica =
-        topic == null
-            ? null
-            : led.get(GroupRequests.partitionOf(asked.request().groupId(), topic.partitions()));
+  private Behavior<Command> onAsked(Asked<?, ?> any) {
+    @SuppressWarnings("unchecked")
+    Asked<Q, A> asked = (Asked<Q, A>) any;
+    Topic topic = image.topicsByName().get(kind.topic());
+    CoordinatorReplica<Q, A, R> replica =
+        topic == null ? null : led.get(kind.partitionOf(asked.request(), topic.partitions()));
     if (replica == null) {
-      String reason = "broker %d is not the coordinator of group '%s'";
-      asked
-          .answer()
-          .accept(
-              new GroupResponse.Failed(
-                  ErrorCode.NOT_COORDINATOR, reason.formatted(self, asked.request().groupId())));
+      String reason =
+          "broker %d is not the coordinator for this id; find the new one, and try again";
+      asked.answer().accept(kind.refused(ErrorCode.NOT_COORDINATOR, reason.formatted(self)));
     } else {
       replica.asked(asked, now());
     }
     return this;
   }
 
-  private void find(GroupReplica replica) {
+  private void find(CoordinatorReplica<Q, A, R> replica) {
     ActorRef<ReplicaMessage> found = replicas.apply(replica.id());
     if (found != null) {
       getContext().watch(found);
@@ -199,7 +198,7 @@ final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command
    * Applies the action to all coordinators. One that has stopped is restarted in the same epoch,
    * and finds out the results of its writes by reading the log.
    */
-  private Behavior<Command> each(Function<GroupReplica, Boolean> action) {
+  private Behavior<Command> each(Function<CoordinatorReplica<Q, A, R>, Boolean> action) {
     led.replaceAll(
         (partition, replica) -> {
           if (action.apply(replica)) {
@@ -208,10 +207,12 @@ final class GroupCoordinators extends AbstractBehavior<GroupCoordinators.Command
           getContext()
               .getLog()
               .warn(
-                  "Group coordinator for partition {} restarted in epoch {}",
+                  "Coordinator for {}-{} restarted in epoch {}",
+                  kind.topic(),
                   partition,
                   replica.epoch());
-          GroupReplica next = new GroupReplica(replica.id(), replica.epoch(), settings, answers);
+          CoordinatorReplica<Q, A, R> next =
+              new CoordinatorReplica<>(replica.id(), replica.epoch(), kind, answers);
           next.topicsChanged(topics());
           return next;
         });

@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.coordinator;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -6,12 +6,12 @@ import java.util.Deque;
 import java.util.OptionalLong;
 
 /**
- * Keeps the groups' log short by writing the state of each group again from time to time, because
+ * Keeps a coordinator's log short by writing the state of each key again from time to time, because
  * the log is not compacted.
  *
- * <p>Invariant: the list contains every group with records before the cut-off offset. Therefore,
- * the list is created together with the batch at that offset. All records of groups that are
- * created later come after it.
+ * <p>Invariant: the list contains every key with records before the cut-off offset. Therefore, the
+ * list is created together with the batch at that offset. All records of keys that are created
+ * later come after it.
  */
 final class LogRewrite {
   private final long leastBytes;
@@ -34,20 +34,20 @@ final class LogRewrite {
     this.threshold = leastBytes;
   }
 
-  void written(GroupRecord record) {
+  void written(CoordinatorRecord record) {
     written += record.estimatedBytes();
   }
 
   /**
    * The next batch is being created, and all earlier ones are committed.
    *
-   * @param groups all existing groups
+   * @param keys all existing keys
    */
-  void nextBatch(Collection<String> groups) {
+  void nextBatch(Collection<String> keys) {
     if (!underWay && written >= threshold) {
       underWay = true;
       written = 0;
-      left.addAll(groups);
+      left.addAll(keys);
     }
   }
 
@@ -55,7 +55,7 @@ final class LogRewrite {
     return !left.isEmpty();
   }
 
-  /** The next group to write. */
+  /** The next key to write. */
   String next() {
     return left.poll();
   }

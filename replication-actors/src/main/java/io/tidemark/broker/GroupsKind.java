@@ -1,0 +1,48 @@
+package io.tidemark.broker;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.group.GroupCoordinator;
+import io.tidemark.group.GroupRecord;
+import io.tidemark.group.GroupRecordCodec;
+import io.tidemark.group.GroupRequests;
+import io.tidemark.group.GroupSettings;
+import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+
+/** The coordinators of consumer groups. */
+record GroupsKind(GroupSettings settings)
+    implements CoordinatorKind<GroupRequest, GroupResponse, GroupRecord> {
+  @Override
+  public String topic() {
+    return CreateGroupsTopic.NAME;
+  }
+
+  @Override
+  public int partitionOf(GroupRequest request, int partitions) {
+    return GroupRequests.partitionOf(request.groupId(), partitions);
+  }
+
+  @Override
+  public Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
+      PartitionId partition, int leaderEpoch) {
+    return GroupCoordinator.create(leaderEpoch, settings);
+  }
+
+  @Override
+  public GroupResponse refused(ErrorCode error, String reason) {
+    return new GroupResponse.Failed(error, reason);
+  }
+
+  @Override
+  public byte[] encode(GroupRecord record) {
+    return GroupRecordCodec.encode(record);
+  }
+
+  @Override
+  public GroupRecord decode(byte[] bytes) {
+    return GroupRecordCodec.decode(bytes);
+  }
+}

@@ -1,0 +1,273 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.CoordinatorEffect.Append;
+import io.tidemark.coordinator.CoordinatorEffect.DeleteBefore;
+import io.tidemark.coordinator.CoordinatorEffect.Read;
+import io.tidemark.coordinator.CoordinatorEffect.Reply;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs a {@link StateMachine} on one partition of an internal topic, during one leader epoch. A
+ * pure core. It first writes its own record. When that is committed, everything that earlier
+ * coordinators have written is committed too. It reads all of that before it answers any request.
+ *
+ * <p>States: starting (writing its first record) → loading (reading) → active → stopped; it can
+ * stop in any state. When the result of a write is unknown, it stops. The next coordinator, perhaps
+ * on the same node, finds out the result by reading.
+ *
+ * <p>Invariant: an answer is sent only after all facts in it are committed.
+ *
+ * @param <Q> type of requests
+ * @param <A> type of answers
+ * @param <R> type of records
+ */
+public final class Coordinator<Q, A, R extends CoordinatorRecord> {
+  private static final long NANOS_PER_MS = 1_000_000;
+  private static final int MAX_RECORDS = 1_000;
+
+  private enum Phase {
+    STARTING,
+    LOADING,
+    ACTIVE,
+    STOPPED
+  }
+
+  /**
+   * A record as read from the log.
+   *
+   * @param batchEpoch the leader epoch in which its batch was written
+   */
+  public record StoredRecord<R>(long offset, int batchEpoch, R record) {}
+
+  /**
+   * @param after the number of records that must be committed first
+   */
+  private record Deferred(long after, Runnable action) {}
+
+  private final class Log implements CoordinatorLog<R> {
+    @Override
+    public void append(Supplier<R> record) {
+      unwritten.add(record);
+      enqueued++;
+    }
+
+    @Override
+    public void afterCommit(Runnable action) {
+      deferred.add(new Deferred(enqueued, action));
+    }
+  }
+
+  private final int epoch;
+  private final CoordinatorSettings settings;
+  private final Log log = new Log();
+  private final StateMachine<Q, A, R> machine;
+  private final LogRewrite rewrite;
+  private final Deque<Supplier<R>> unwritten = new ArrayDeque<>();
+  private final Deque<Deferred> deferred = new ArrayDeque<>();
+  private final Set<Long> unanswered = new LinkedHashSet<>();
+  private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
+  private Phase phase = Phase.STARTING;
+  private long firstOffset = -1;
+  private List<R> inFlight = List.of();
+  private long retryAt = Long.MAX_VALUE;
+
+  /**
+   * Total number of records added to {@link #unwritten}, how many of them were written, and how
+   * many are committed.
+   */
+  private long enqueued;
+
+  private long written;
+  private long committed;
+
+  /**
+   * @param epoch the partition's leader epoch
+   */
+  public Coordinator(
+      int epoch,
+      CoordinatorSettings settings,
+      Function<CoordinatorLog<R>, StateMachine<Q, A, R>> machine) {
+    this.epoch = epoch;
+    this.settings = settings;
+    this.machine = machine.apply(log);
+    this.rewrite = new LogRewrite(settings.rewriteBytes());
+  }
+
+  public List<CoordinatorEffect<A, R>> start() {
+    inFlight = List.of(machine.started());
+    return List.of(new Append<>(inFlight));
+  }
+
+  public int epoch() {
+    return epoch;
+  }
+
+  /** Returns whether it has written only its first record so far. */
+  public boolean isStarting() {
+    return phase == Phase.STARTING;
+  }
+
+  /** The last append is committed in this epoch, beginning at this offset. */
+  public List<CoordinatorEffect<A, R>> appended(long baseOffset) {
+    if (phase == Phase.STARTING) {
+      phase = Phase.LOADING;
+      firstOffset = baseOffset;
+      effects.add(new Read<>(-1));
+    } else if (phase == Phase.ACTIVE) {
+      committed = written;
+      inFlight.forEach(rewrite::written);
+      rewrite.appended(baseOffset).ifPresent(offset -> effects.add(new DeleteBefore<>(offset)));
+    }
+    inFlight = List.of();
+    return finish();
+  }
+
+  /**
+   * The leader wrote nothing, because too few replicas are in sync. The append is repeated after a
+   * pause.
+   */
+  public void appendRefused(long now) {
+    retryAt = now + settings.retryBackoffMs() * NANOS_PER_MS;
+  }
+
+  /**
+   * Handles committed records, in order.
+   *
+   * @param nextOffset the next offset to read
+   */
+  public List<CoordinatorEffect<A, R>> read(
+      List<StoredRecord<R>> records, long nextOffset, long now) {
+    if (phase != Phase.LOADING) {
+      return List.of();
+    }
+    for (StoredRecord<R> stored : records) {
+      if (stored.record().epoch() == stored.batchEpoch() && stored.offset() < firstOffset) {
+        rewrite.written(stored.record());
+        machine.load(stored.record());
+      }
+    }
+    if (nextOffset <= firstOffset) {
+      return List.of(new Read<>(nextOffset));
+    }
+    phase = Phase.ACTIVE;
+    machine.lead(firstOffset, now);
+    return finish();
+  }
+
+  /**
+   * @param token returned in the {@link Reply}
+   */
+  public List<CoordinatorEffect<A, R>> on(long token, Q request, long now) {
+    if (phase == Phase.STOPPED) {
+      reply(token, notCoordinator());
+    } else if (phase != Phase.ACTIVE) {
+      reply(
+          token,
+          machine.refused(
+              ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+              "the coordinator is still reading its log; try again"));
+    } else if (unanswered.size() >= settings.maxPendingReplies()) {
+      String reason = "%d requests are already waiting for the coordinator's log; try again later";
+      reply(
+          token, machine.refused(ErrorCode.REQUEST_TIMED_OUT, reason.formatted(unanswered.size())));
+    } else {
+      unanswered.add(token);
+      machine.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now);
+    }
+    return finish();
+  }
+
+  private void reply(long token, A answer) {
+    unanswered.remove(token);
+    effects.add(new Reply<>(token, answer));
+  }
+
+  private A notCoordinator() {
+    return machine.refused(
+        ErrorCode.NOT_COORDINATOR,
+        "this broker is no longer the coordinator; find the new one, and try again");
+  }
+
+  /** Sets all existing topics by name. */
+  public List<CoordinatorEffect<A, R>> topicsChanged(Map<String, TopicPartitions> topics) {
+    machine.topicsChanged(topics);
+    return finish();
+  }
+
+  /**
+   * @param wallClockMs ms since the epoch; if the clock jumps ahead, state expires too early
+   */
+  public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
+    if (retryAt <= now && !inFlight.isEmpty()) {
+      retryAt = Long.MAX_VALUE;
+      effects.add(new Append<>(inFlight));
+    }
+    if (phase == Phase.ACTIVE) {
+      machine.timePassed(now, wallClockMs);
+    }
+    return finish();
+  }
+
+  /**
+   * Stops the coordinator, because another one has replaced it or the result of the last append is
+   * unknown.
+   */
+  public List<CoordinatorEffect<A, R>> stop() {
+    phase = Phase.STOPPED;
+    inFlight = List.of();
+    List.copyOf(unanswered).forEach(token -> reply(token, notCoordinator()));
+    return finish();
+  }
+
+  /** Ends the handling of an input, and returns its effects. */
+  private List<CoordinatorEffect<A, R>> finish() {
+    if (phase == Phase.ACTIVE) {
+      while (!deferred.isEmpty() && deferred.peek().after() <= committed) {
+        deferred.poll().action().run();
+      }
+      if (inFlight.isEmpty()) {
+        append();
+      }
+    }
+    List<CoordinatorEffect<A, R>> done = effects;
+    effects = new ArrayList<>();
+    return done;
+  }
+
+  private void append() {
+    rewrite.nextBatch(machine.keys());
+    List<R> records = new ArrayList<>();
+    // The rewrite gets half of each batch, so that it finishes under any load.
+    int bytes = rewriteUpTo(settings.appendBytes() / 2, records);
+    while (!unwritten.isEmpty() && bytes < settings.appendBytes() && records.size() < MAX_RECORDS) {
+      R record = unwritten.poll().get();
+      records.add(record);
+      bytes += record.estimatedBytes();
+      written++;
+    }
+    if (!records.isEmpty()) {
+      inFlight = records;
+      effects.add(new Append<>(records));
+    }
+  }
+
+  private int rewriteUpTo(int maxBytes, List<R> records) {
+    int bytes = 0;
+    while (rewrite.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {
+      for (R record : machine.stateOf(rewrite.next())) {
+        records.add(record);
+        bytes += record.estimatedBytes();
+      }
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,22 @@
+package io.tidemark.coordinator;
+
+import java.util.List;
+
+/** An action that a {@link Coordinator} requests. */
+public sealed interface CoordinatorEffect<A, R> {
+
+  /**
+   * Writes these records as one batch with acks=all. Report the result with {@code appended} or
+   * {@code appendRefused}, or with {@code stop} when it is unknown. At most one append is
+   * outstanding.
+   */
+  record Append<A, R>(List<R> records) implements CoordinatorEffect<A, R> {}
+
+  /** Reads committed records from this offset on; −1 for the log's start. */
+  record Read<A, R>(long offset) implements CoordinatorEffect<A, R> {}
+
+  record Reply<A, R>(long token, A response) implements CoordinatorEffect<A, R> {}
+
+  /** Deletes the records before this offset, which are all committed and no longer needed. */
+  record DeleteBefore<A, R>(long offset) implements CoordinatorEffect<A, R> {}
+}

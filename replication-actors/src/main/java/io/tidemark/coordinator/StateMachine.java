@@ -1,0 +1,56 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The state and the rules of a coordinator. It changes its state at once, and appends a record of
+ * the change to its {@link CoordinatorLog}. The {@link Coordinator} holds back all answers until
+ * that record is committed.
+ *
+ * @param <Q> type of requests
+ * @param <A> type of answers
+ * @param <R> type of records
+ */
+public interface StateMachine<Q, A, R extends CoordinatorRecord> {
+  /** The first record of this coordinator. It changes no state. */
+  R started();
+
+  /** Applies a committed record of an earlier coordinator. Records come in the log's order. */
+  void load(R record);
+
+  /**
+   * All records are loaded, and requests follow.
+   *
+   * @param firstOffset offset of the record from {@link #started}; higher for each later
+   *     coordinator
+   */
+  void lead(long firstOffset, long now);
+
+  /**
+   * @param answer call it once, now or during a later input
+   */
+  void on(Q request, Consumer<A> answer, long now);
+
+  /** Sets all topics by name. This may happen before {@link #lead}. */
+  void topicsChanged(Map<String, TopicPartitions> topics);
+
+  /**
+   * @param wallClockMs ms since the epoch
+   */
+  void timePassed(long now, long wallClockMs);
+
+  A refused(ErrorCode error, String reason);
+
+  /**
+   * The keys of the whole state. It is written again from time to time, so that older records can
+   * be deleted.
+   */
+  Collection<String> keys();
+
+  /** The records that restore the state of one key; none for a key that no longer exists. */
+  List<R> stateOf(String key);
+}
