@@ -1,6 +1,8 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.request.Caller;
@@ -44,7 +46,7 @@ final class EpochRequests {
           answers.answered();
           continue;
         }
-        broker.ask(
+        askConfirmedLeader(
             caller,
             new OffsetsForLeaderEpochRequest(id, each.currentLeaderEpoch(), each.leaderEpoch()),
             found -> {
@@ -55,5 +57,26 @@ final class EpochRequests {
             });
       }
     }
+  }
+
+  /**
+   * A replaced leader may report a truncation that never happened. It answers "latest offset" only
+   * while it still leads.
+   */
+  private void askConfirmedLeader(
+      Caller caller,
+      OffsetsForLeaderEpochRequest request,
+      Consumer<io.tidemark.protocol.OffsetsForLeaderEpochResponse> answer) {
+    broker.ask(
+        caller,
+        new ListOffsetsRequest(
+            request.partition(), request.leaderEpoch(), ListOffsetsRequest.Position.LATEST, -1),
+        latest -> {
+          if (latest.error() == ErrorCode.NONE) {
+            broker.ask(caller, request, answer);
+          } else {
+            answer.accept(request.refused(latest.error(), latest.currentLeader(), ""));
+          }
+        });
   }
 }

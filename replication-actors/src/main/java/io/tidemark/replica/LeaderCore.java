@@ -133,8 +133,7 @@ public final class LeaderCore {
       fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return false;
     }
-    if (end != null
-        && (end.epoch() < request.lastFetchedEpoch() || end.endOffset() < request.fetchOffset())) {
+    if (end != null && endsBefore(request)) {
       FetchResponse diverged = head().divergingAt(end.epoch(), end.endOffset());
       step.answer(token, diverged);
       return false;
@@ -163,6 +162,19 @@ public final class LeaderCore {
       answer(fetch, step);
     }
     return request.isFromReplica();
+  }
+
+  /**
+   * Returns whether the sender has seen records that this log does not have. A later leader may
+   * have them, even from an epoch before this one.
+   */
+  boolean endsBefore(FetchRequest request) {
+    LogState log = writer.withInFlight();
+    if (request.lastFetchedEpoch() < 0) {
+      return log.endOffset() < request.fetchOffset();
+    }
+    OffsetsForLeaderEpoch end = log.endOffsetFor(request.lastFetchedEpoch());
+    return end.epoch() < request.lastFetchedEpoch() || end.endOffset() < request.fetchOffset();
   }
 
   /**

@@ -28,7 +28,7 @@ final class PartitionLeaderCore implements Role.Active {
   private final InSyncReplicas isr;
   private final LeaderCore leader;
   private final LogStart logStart;
-  private final ConfirmedOffsets offsets;
+  private final LeadershipCheck leadership;
   private final PendingProduces pendingProduces;
   private long nextLagCheck;
 
@@ -49,7 +49,7 @@ final class PartitionLeaderCore implements Role.Active {
             from.highWatermark());
     this.pendingProduces = new PendingProduces(self, epoch, settings, writer);
     this.logStart = new LogStart(leader, isr, writer);
-    this.offsets = new ConfirmedOffsets(leader, isr, settings, isr.nextRequestId());
+    this.leadership = new LeadershipCheck(leader, isr, settings, isr.nextRequestId());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
         leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));
@@ -77,20 +77,20 @@ final class PartitionLeaderCore implements Role.Active {
 
   @Override
   public long nextRequestId() {
-    return Math.max(isr.nextRequestId(), offsets.nextRequestId());
+    return Math.max(isr.nextRequestId(), leadership.nextRequestId());
   }
 
   /** Handles a request for this partition. Every request gets an answer, immediately or later. */
   void asked(ReplicaInput.Asked ask, Step step) {
     ReplicaRequest<?> request = ask.request();
     if (request instanceof FetchRequest fetch) {
-      fetch(ask.token(), fetch, step);
+      fetch(ask, fetch, step);
     } else if (request instanceof ProduceRequest produce) {
       produce(ask, produce, step);
     } else if (request instanceof OffsetsForLeaderEpochRequest end) {
       leader.offsetsForLeaderEpoch(ask.token(), end, step);
     } else if (request instanceof ListOffsetsRequest list) {
-      listOffsets(ask.token(), list, step);
+      listOffsets(ask, list, step);
     } else if (request instanceof DeleteRecordsRequest delete) {
       deleteRecords(ask, delete, step);
     } else {
@@ -112,8 +112,10 @@ final class PartitionLeaderCore implements Role.Active {
     leader.answerDelayed(step);
   }
 
-  private void fetch(long token, FetchRequest request, Step step) {
-    if (leader.fetch(token, request, step)) {
+  private void fetch(ReplicaInput.Asked ask, FetchRequest request, Step step) {
+    if (!request.isFromReplica() && isCurrent(request) && leader.endsBefore(request)) {
+      leadership.confirm(ask, later -> leader.fetch(ask.token(), request, later), step);
+    } else if (leader.fetch(ask.token(), request, step)) {
       isr.maybeExpand(request.replicaId(), leader, step);
       logStart.confirm(step);
       pendingProduces.advanced(leader.highWatermark(), step);
@@ -124,20 +126,22 @@ final class PartitionLeaderCore implements Role.Active {
    * Returns the log start offset without a confirmation, because an outdated answer only causes
    * another request.
    */
-  private void listOffsets(long token, ListOffsetsRequest request, Step step) {
-    if (request.position() == Position.EARLIEST
-        || leader.checkEpoch(request.leaderEpoch()) != ErrorCode.NONE
-        || !leader.knowsLatest()) {
-      leader.listOffsets(token, request, step);
+  private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, Step step) {
+    if (request.position() == Position.EARLIEST || !isCurrent(request) || !leader.knowsLatest()) {
+      leader.listOffsets(ask.token(), request, step);
     } else {
-      offsets.list(token, request, step);
+      leadership.confirm(ask, later -> leader.listOffsets(ask.token(), request, later), step);
     }
+  }
+
+  private boolean isCurrent(ReplicaRequest<?> request) {
+    return leader.checkEpoch(request.leaderEpoch()) == ErrorCode.NONE;
   }
 
   @Override
   public void answered(long requestId, ReplicaResponse response, Step step) {
     if (response instanceof OffsetsForLeaderEpochResponse confirmation) {
-      offsets.answered(requestId, confirmation, step);
+      leadership.answered(requestId, confirmation, step);
     }
   }
 
@@ -171,7 +175,16 @@ final class PartitionLeaderCore implements Role.Active {
           DeleteRecordsResponse.failed(ErrorCode.INVALID_TOPIC_EXCEPTION, leader.currentLeader()));
       return;
     }
-    logStart.delete(ask.token(), request, step);
+    boolean needsLatest = request.offset() == -1 || request.offset() > leader.highWatermark();
+    if (!needsLatest || !isCurrent(request)) {
+      logStart.delete(ask.token(), request, step);
+    } else if (leader.knowsLatest()) {
+      leadership.confirm(ask, later -> logStart.delete(ask.token(), request, later), step);
+    } else {
+      step.answer(
+          ask.token(),
+          DeleteRecordsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, leader.currentLeader()));
+    }
   }
 
   private void advance(Step step) {
@@ -190,7 +203,7 @@ final class PartitionLeaderCore implements Role.Active {
     } else {
       return;
     }
-    offsets.membersChanged(step);
+    leadership.membersChanged(step);
     logStart.confirm(step);
     expand(step);
     advance(step);
@@ -227,7 +240,7 @@ final class PartitionLeaderCore implements Role.Active {
     }
     isr.timePassed(leader, step);
     pendingProduces.timePassed(step);
-    offsets.timePassed(step);
+    leadership.timePassed(step);
     logStart.confirm(step);
     advance(step);
   }
@@ -242,7 +255,7 @@ final class PartitionLeaderCore implements Role.Active {
     return Math.min(
         Math.min(Math.min(nextLagCheck, silence), isr.nextDeadline()),
         Math.min(
-            Math.min(pendingProduces.nextDeadline(), offsets.nextDeadline()),
+            Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),
             Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));
   }
 
@@ -251,7 +264,7 @@ final class PartitionLeaderCore implements Role.Active {
     ErrorCode error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     leader.end(error, step);
     logStart.end(error, step);
-    offsets.end(error, step);
+    leadership.end(error, step);
     pendingProduces.end(error, message, step);
   }
 }

@@ -223,6 +223,7 @@ class LogStartTest {
 
     long beyond = scenario.deleteBefore(A, 2);
     long elsewhere = scenario.deleteBefore(B, 1);
+    scenario.pump();
 
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.deletion(beyond).error());
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(elsewhere).error());

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.replica.ReplicaScenario.Packet;
@@ -13,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A leader tells the latest offset only when nobody else can have committed more. */
-class ConfirmedOffsetsTest {
+class LeadershipCheckTest {
   private static final int A = 1;
   private static final int B = 2;
   private static final int C = 3;
@@ -128,5 +130,45 @@ class ConfirmedOffsetsTest {
     scenario.elect(A, 1, A);
 
     assertEquals(1, scenario.listed(askLatest()).offset());
+  }
+
+  /** A's log ends at offset 1, and A does not know that B leads and has committed more. */
+  private void aIsReplacedUnnoticed() {
+    scenario.elect(A, 2, A, B, C);
+    scenario.settle();
+    scenario.decide(B, 3, B, C);
+    scenario.tell(B);
+    scenario.tell(C);
+  }
+
+  private FetchResponse readBeyondTheEnd(int lastEpoch) {
+    long asked =
+        scenario.ask(
+            A, FetchRequest.reader(ReplicaScenario.PARTITION, -1, 2, 0, 1_024).after(lastEpoch));
+    scenario.pump();
+    return scenario.fetchedBy(asked);
+  }
+
+  @Test
+  void a_replaced_leader_does_not_tell_a_reader_that_its_records_were_truncated() {
+    aIsReplacedUnnoticed();
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(1).error());
+  }
+
+  @Test
+  void a_replaced_leader_does_not_call_a_later_offset_out_of_range() {
+    aIsReplacedUnnoticed();
+
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(-1).error());
+    long deletion = scenario.deleteBefore(A, 2);
+    scenario.pump();
+    assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, scenario.deletion(deletion).error());
+  }
+
+  @Test
+  void a_confirmed_leader_tells_a_reader_where_its_log_ends() {
+    assertEquals(1, readBeyondTheEnd(1).diverging().endOffset());
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, readBeyondTheEnd(-1).error());
   }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class VacancyTest {
+class ElectionStallReporterTest {
 
   @Test
   void a_first_start_reports_after_5_s_and_then_each_minute_which_voters_are_missing() {

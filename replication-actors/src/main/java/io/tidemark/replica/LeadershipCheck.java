@@ -1,8 +1,6 @@
 package io.tidemark.replica;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.ListOffsetsRequest;
-import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.replica.ReplicaEffect.ForgetPeer;
@@ -11,20 +9,21 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
- * Finds the latest offset safely. A leader that is cut off from the others may not know that a new
- * leader has committed more records. So before it answers, it asks all replicas that may have
- * become leader whether they are still in its epoch (Raft thesis §6.4, with the in-sync replicas
- * instead of the majority).
+ * Confirms the leadership before a client learns where the log ends. A leader that is cut off from
+ * the others may not know that a new leader has committed more records. So before it answers, it
+ * asks all replicas that may have become leader whether they are still in its epoch (Raft thesis
+ * §6.4, with the in-sync replicas instead of the majority).
  *
  * <p>Invariant: a round of questions is valid only for requests that arrived before it began. There
  * is one round at a time, which covers all waiting requests.
  */
-final class ConfirmedOffsets {
+final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;
 
-  private record Waiting(long token, ListOffsetsRequest request) {}
+  private record Waiting(ReplicaInput.Asked ask, Consumer<Step> answer) {}
 
   private final LeaderCore leader;
   private final InSyncReplicas isr;
@@ -47,7 +46,7 @@ final class ConfirmedOffsets {
   /**
    * @param firstRequestId higher than all earlier request IDs of this replica
    */
-  ConfirmedOffsets(
+  LeadershipCheck(
       LeaderCore leader, InSyncReplicas isr, ReplicaSettings settings, long firstRequestId) {
     this.leader = leader;
     this.isr = isr;
@@ -55,12 +54,13 @@ final class ConfirmedOffsets {
     this.requestId = firstRequestId;
   }
 
-  void list(long token, ListOffsetsRequest request, Step step) {
+  /** Runs {@code answer} when the leadership is confirmed, and refuses the request otherwise. */
+  void confirm(ReplicaInput.Asked ask, Consumer<Step> answer, Step step) {
     if (waiting.size() >= MAX_WAITING) {
-      fail(new Waiting(token, request), ErrorCode.REQUEST_TIMED_OUT, step);
+      fail(new Waiting(ask, answer), ErrorCode.REQUEST_TIMED_OUT, step);
       return;
     }
-    waiting.add(new Waiting(token, request));
+    waiting.add(new Waiting(ask, answer));
     next(step);
   }
 
@@ -101,7 +101,7 @@ final class ConfirmedOffsets {
 
   private void settle(Step step) {
     if (covered > 0 && questions.isEmpty()) {
-      takeCovered().forEach(each -> leader.listOffsets(each.token(), each.request(), step));
+      takeCovered().forEach(each -> each.answer().accept(step));
       next(step);
     }
   }
@@ -148,6 +148,10 @@ final class ConfirmedOffsets {
   }
 
   private void fail(Waiting each, ErrorCode error, Step step) {
-    step.answer(each.token(), ListOffsetsResponse.failed(error, leader.currentLeader()));
+    step.answer(
+        each.ask().token(),
+        each.ask()
+            .request()
+            .refused(error, leader.currentLeader(), "the leadership is not confirmed"));
   }
 }
