@@ -369,6 +369,11 @@ public class BrokerCore {
     return logs.failureOf(partition);
   }
 
+  /** Returns whether this broker's log of the partition is damaged, and not replaced yet. */
+  public boolean isDamaged(PartitionId partition) {
+    return repairs.isDamaged(partition);
+  }
+
   /** Returns whether the controller has answered all forwarded requests. */
   public boolean hasAskedAll() {
     return link.isIdle();

@@ -124,6 +124,9 @@ final class ActiveController {
     if (request instanceof RegisterBroker r) {
       return registration.register(r, changes, nowNanos);
     }
+    if (request instanceof ControllerRequest.UnregisterBroker r) {
+      return registration.unregister(r.brokerId(), changes, nowNanos);
+    }
     if (request instanceof Heartbeat r) {
       return liveness.heartbeat(r, changes, nowNanos);
     }

@@ -85,6 +85,36 @@ final class BrokerRegistration {
     return new BrokerRegistered(ErrorCode.NONE, epoch);
   }
 
+  /**
+   * Waits for the end of the broker's session, because other nodes take an unknown broker for one
+   * without a lease. An unknown ID succeeds, because the request may be a retry.
+   */
+  ControllerResponse unregister(int id, Changes changes, long nowNanos) {
+    Broker known = changes.image().brokers().get(id);
+    if (known == null) {
+      return new ControllerResponse.Done(ErrorCode.NONE);
+    }
+    var replicas = changes.image().partitionsOn(id);
+    if (!replicas.isEmpty()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "broker %d still has %d replicas, such as %s; reassign them first",
+          id,
+          replicas.size(),
+          changes.image().nameOf(replicas.get(0)));
+    }
+    if (sessions.isValid(id, nowNanos) || !known.fenced()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "broker %d may still run; stop it, wait %d ms, and try again",
+          id,
+          sessions.timeoutMs());
+    }
+    changes.add(new MetadataRecord.BrokerUnregistered(id, known.epoch()));
+    sessions.forget(id);
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+
   private static boolean isMalformed(RegisterBroker request) {
     return request.brokerId() < 0
         || request.incarnation() == null

@@ -26,6 +26,10 @@ final class BrokerSessions {
     sessions.put(brokerId, new Session(nowNanos, statusOffset(brokerId)));
   }
 
+  void forget(int brokerId) {
+    sessions.remove(brokerId);
+  }
+
   void statusChanged(int brokerId, long statusOffset) {
     sessions.computeIfPresent(
         brokerId, (id, session) -> new Session(session.heardNanos(), statusOffset));

@@ -90,6 +90,10 @@ public record MetadataImage(
     } else if (record instanceof BrokerShuttingDown r) {
       draft.brokers =
           brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).withShuttingDown());
+    } else if (record instanceof MetadataRecord.BrokerUnregistered r) {
+      require(partitionsOn(r.brokerId()).isEmpty(), "broker %d has replicas", r.brokerId());
+      draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
+      draft.assignments = assignments.minus(r.brokerId());
     } else if (record instanceof TopicCreated r) {
       require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
       require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());

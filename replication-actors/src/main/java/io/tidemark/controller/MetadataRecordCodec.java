@@ -44,6 +44,7 @@ public final class MetadataRecordCodec {
     @Type(value = MetadataRecord.BrokerFenced.class, name = "broker-fenced"),
     @Type(value = MetadataRecord.BrokerUnfenced.class, name = "broker-unfenced"),
     @Type(value = MetadataRecord.BrokerShuttingDown.class, name = "broker-shutting-down"),
+    @Type(value = MetadataRecord.BrokerUnregistered.class, name = "broker-unregistered"),
     @Type(value = MetadataRecord.BrokerSnapshot.class, name = "broker-snapshot"),
     @Type(value = MetadataRecord.ClusterNamed.class, name = "cluster-named"),
     @Type(value = MetadataRecord.TopicCreated.class, name = "topic-created"),

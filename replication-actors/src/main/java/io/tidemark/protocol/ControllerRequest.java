@@ -12,6 +12,7 @@ import java.util.UUID;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = ControllerRequest.RegisterBroker.class, name = "register-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.UnregisterBroker.class, name = "unregister-broker"),
   @JsonSubTypes.Type(value = ControllerRequest.Heartbeat.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = ControllerRequest.BrokerDied.class, name = "broker-died"),
   @JsonSubTypes.Type(value = ControllerRequest.ConfirmSession.class, name = "confirm-session"),
@@ -217,6 +218,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record AlterPartitionReassignment(String topic, int partition, List<Integer> replicas)
       implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Removes the registration of a broker that has stopped for good, and has no replicas. */
+  record UnregisterBroker(int brokerId) implements ControllerRequest {
     @Override
     public Access access() {
       return Access.cluster(Operation.ALTER);

@@ -50,6 +50,9 @@ public sealed interface MetadataRecord {
   /** The broker is handing over its leaderships, and gets no new ones until it registers again. */
   record BrokerShuttingDown(int brokerId, long brokerEpoch) implements MetadataRecord {}
 
+  /** An operator has removed the broker. It was fenced, and had no replicas. */
+  record BrokerUnregistered(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
   /** A broker in a snapshot, which replaces its registration and all later changes. */
   record BrokerSnapshot(
       int brokerId,

@@ -37,6 +37,7 @@ class MetadataRecordCodecTest {
           new BrokerFenced(1, Long.MAX_VALUE, true),
           new BrokerUnfenced(1, 0),
           new BrokerShuttingDown(2, 1L << 40),
+          new MetadataRecord.BrokerUnregistered(2, 5),
           new ClusterNamed(new UUID(6, 7)),
           new BrokerSnapshot(
               1,
