@@ -22,7 +22,7 @@ record GroupsKind(GroupSettings settings)
 
   @Override
   public int partitionOf(GroupRequest request, int partitions) {
-    return GroupRequests.partitionOf(request.groupId(), partitions);
+    return GroupRequests.partitionFor(request, partitions);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
@@ -18,6 +19,13 @@ public final class GroupRequests {
   /** The partition of the internal topic whose leader coordinates this group. */
   public static int partitionOf(String groupId, int partitions) {
     return Math.floorMod(groupId.hashCode(), partitions);
+  }
+
+  /** The partition of the internal topic whose leader answers this request. */
+  public static int partitionFor(GroupRequest request, int partitions) {
+    return request instanceof GroupRequest.ListGroups list
+        ? list.partition()
+        : partitionOf(request.groupId(), partitions);
   }
 
   /** Describes why the request is invalid; null for a valid one. */

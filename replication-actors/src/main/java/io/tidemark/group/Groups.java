@@ -39,7 +39,7 @@ final class Groups {
   private final int epoch;
   private final GroupSettings settings;
   private final Consumer<Supplier<GroupRecord>> log;
-  private final Map<String, Group> groups = new TreeMap<>();
+  private final TreeMap<String, Group> groups = new TreeMap<>();
   private final Set<String> queued = new HashSet<>();
   private Map<String, TopicPartitions> topics = Map.of();
   private long lastVersion;
@@ -97,6 +97,9 @@ final class Groups {
 
   GroupResponse on(GroupRequest request, long now) {
     String id = request.groupId();
+    if (request instanceof GroupRequest.ListGroups && id != null) {
+      return GroupListing.firstPage(groups.tailMap(id, false).values());
+    }
     if (id == null || id.isEmpty() || id.length() > MAX_ID_LENGTH) {
       return new Failed(
           ErrorCode.INVALID_GROUP_ID,

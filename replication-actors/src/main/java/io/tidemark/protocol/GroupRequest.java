@@ -9,6 +9,7 @@ import java.util.List;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = GroupRequest.Heartbeat.class, name = "heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.ListGroups.class, name = "list-groups"),
   @JsonSubTypes.Type(value = GroupRequest.Leave.class, name = "leave"),
   @JsonSubTypes.Type(value = GroupRequest.CommitOffsets.class, name = "commit-offsets"),
   @JsonSubTypes.Type(value = GroupRequest.FetchOffsets.class, name = "fetch-offsets")
@@ -76,6 +77,19 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     @Override
     public Access access() {
       return Access.group(Access.Operation.DESCRIBE, groupId);
+    }
+  }
+
+  /**
+   * Requests one page of a coordinator's groups. Only nodes may, as it reveals every group.
+   *
+   * @param partition the coordinator's partition of the internal topic
+   * @param groupId the last group of the previous page; empty for the first page
+   */
+  record ListGroups(int partition, String groupId) implements GroupRequest {
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
     }
   }
 }

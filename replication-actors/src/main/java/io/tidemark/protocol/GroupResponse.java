@@ -10,6 +10,7 @@ import java.util.List;
 @JsonSubTypes({
   @JsonSubTypes.Type(value = GroupResponse.Failed.class, name = "failed"),
   @JsonSubTypes.Type(value = GroupResponse.Assigned.class, name = "assigned"),
+  @JsonSubTypes.Type(value = GroupResponse.GroupsListed.class, name = "groups-listed"),
   @JsonSubTypes.Type(value = GroupResponse.Done.class, name = "done"),
   @JsonSubTypes.Type(value = GroupResponse.OffsetsFetched.class, name = "offsets-fetched")
 })
@@ -48,4 +49,17 @@ public sealed interface GroupResponse extends Response {
    * @param offsets the offsets of all partitions for which the group has committed one
    */
   record OffsetsFetched(ErrorCode error, List<CommittedOffset> offsets) implements GroupResponse {}
+
+  /**
+   * @param groups sorted by ID
+   * @param more whether another page follows
+   */
+  record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more)
+      implements GroupResponse {}
+
+  /** A group with its members and its committed offsets, without their metadata. */
+  record ListedGroup(String id, List<ListedMember> members, List<CommittedOffset> offsets) {}
+
+  /** A member with the partitions that it reads. */
+  record ListedMember(String id, List<PartitionId> partitions) {}
 }
