@@ -1,13 +1,16 @@
 package io.tidemark.controller;
 
 import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.Compression;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Converts between metadata records and record batches. A pure core. */
 final class MetadataFeed {
@@ -21,19 +24,29 @@ final class MetadataFeed {
    * @param limit records at and after this offset are not committed
    */
   static MetadataImage apply(MetadataImage image, ByteBuffer batches, long limit) {
+    return change(image, batches, limit).after();
+  }
+
+  /** Like {@link #apply}, and also returns which partitions have changed. */
+  static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
+    Set<PartitionId> partitions = new LinkedHashSet<>();
     MetadataImage next = image;
     for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
       if (batch.baseOffset() >= limit) {
-        return next;
+        break;
       }
       batch.validate();
       for (Record record : batch.records()) {
         if (record.offset() >= next.nextOffset()) {
-          next = next.apply(record.offset(), recordOf(batch, record));
+          MetadataRecord decoded = recordOf(batch, record);
+          next = next.apply(record.offset(), decoded);
+          if (decoded instanceof MetadataRecord.PartitionChanged changed) {
+            partitions.add(changed.partition());
+          }
         }
       }
     }
-    return next;
+    return new MetadataChange(image, next, partitions);
   }
 
   /** Control batches only mark the start of an epoch. */

@@ -1,14 +1,14 @@
 package io.tidemark.group;
 
-import java.util.Iterator;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Collection;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ErrorCode;
 import io.tidemark.protocol.GroupResponse.GroupsListed;
 import io.tidemark.protocol.GroupResponse.ListedGroup;
 import io.tidemark.protocol.GroupResponse.ListedMember;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
 
 /** Lists groups in pages, so that heartbeats do not wait behind a long listing. */
 final class GroupListing {

@@ -1,7 +1,7 @@
 package io.tidemark.group;
 
-import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
 

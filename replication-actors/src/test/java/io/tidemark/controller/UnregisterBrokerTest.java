@@ -3,8 +3,8 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.UnregisterBroker;
-import io.tidemark.protocol.ErrorCode;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -1,16 +1,17 @@
 package io.tidemark.group;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import org.junit.jupiter.api.Test;
-import io.tidemark.protocol.PartitionId;
-import java.util.List;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.tidemark.protocol.CommittedOffset;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.ListGroups;
 import io.tidemark.protocol.GroupResponse.GroupsListed;
 import io.tidemark.protocol.GroupResponse.ListedMember;
+import io.tidemark.protocol.PartitionId;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class GroupListingTest {
   private static final PartitionId PARTITION = CoordinatorFixture.partition(0);
