@@ -216,6 +216,7 @@ class ArchitectureTest {
           Map.entry("replica.ReadAnswers", "reads for the actor, off its thread"),
           Map.entry("replica.TailCache", "one budget for all of a node's replicas"),
           Map.entry("controller.ControllerReplica", "the controller's actor"),
+          Map.entry("controller.CommittedMetadata", "reads for the actor, off its thread"),
           Map.entry("controller.QuorumTransport", "the refs of the other members"),
           Map.entry("broker.BrokerNode", "the broker's actor"),
           Map.entry("broker.Coordinators", "a coordinator's actor"),

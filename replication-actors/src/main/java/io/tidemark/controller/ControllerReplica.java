@@ -1,6 +1,5 @@
 package io.tidemark.controller;
 
-import akka.actor.ActorSelection;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -8,11 +7,9 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
-import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import akka.pattern.Patterns;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
@@ -81,15 +78,6 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record LogSaid(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
 
-  private record MetadataRead(ByteBuffer batches, Throwable failure)
-      implements ReplicaMessage.Local {}
-
-  /**
-   * @param end null when no answer arrived in time
-   */
-  private record LogEndSaid(ControllerEffect.AskLogEnd ask, ReplicaMessage.Described end)
-      implements ReplicaMessage.Local {}
-
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private record AddLateVoter() implements ReplicaMessage.Local {}
@@ -108,8 +96,6 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
 
   private static final Duration CONTROLLER_TICK = Duration.ofMillis(50);
   private static final Duration LATE_VOTER_TICK = Duration.ofSeconds(1);
-  private static final Duration LOG_END_ANSWER = Duration.ofSeconds(1);
-  private static final int READ_BYTES = 1 << 20;
 
   private final Setup setup;
   private final TimerScheduler<ReplicaMessage> timers;
@@ -121,8 +107,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final DeadlineTimer deadline;
   private final QuorumTransport transport;
   private final LateVoters lateVoters;
-  private MetadataImage image = MetadataImage.EMPTY;
-  private boolean reading;
+  private final CommittedMetadata metadata;
   private QuorumEffect.Led led;
   private boolean active;
 
@@ -143,6 +128,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             setup.place(),
             PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
             context.messageAdapter(PartitionLog.Notice.class, LogSaid::new));
+    this.metadata =
+        new CommittedMetadata(
+            context, quorum, log, newer -> setup.broker().tell(new ImageChanged(newer)));
     this.reads =
         new ReadAnswers(
             context, () -> "the metadata log", setup.member().self(), log, pendingRequests);
@@ -163,9 +151,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(LogSaid.class, this::onLogSaid)
         .onMessage(ReplicaMessage.ControllerAsk.class, this::onControllerAsk)
         .onMessage(TimePassed.class, this::onTimePassed)
-        .onMessage(ControllerTick.class, this::onControllerTick)
-        .onMessage(MetadataRead.class, this::onMetadataRead)
-        .onMessage(LogEndSaid.class, this::onLogEndSaid)
+        .onMessage(ControllerTick.class, m -> control(new ControllerInput.Tick()))
+        .onMessage(CommittedMetadata.WasRead.class, this::onMetadataRead)
+        .onMessage(QuorumTransport.LogEnd.class, m -> control(m.report()))
         .onMessage(ReadAnswers.WasRead.class, this::onWasRead)
         .onMessage(ReplicaMessage.Vote.class, this::onVote)
         .onMessage(
@@ -225,7 +213,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private void addVoter(long token, int id) {
-    Broker broker = image.brokers().get(id);
+    Broker broker = metadata.image().brokers().get(id);
     if (broker == null) {
       pendingRequests.answer(
           token,
@@ -236,14 +224,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     run(new QuorumInput.VoterChangeRequested(token, new VoterChange.Add(voter)));
   }
 
-  private Behavior<ReplicaMessage> onControllerTick(ControllerTick tick) {
-    control(new ControllerInput.Tick());
-    return this;
-  }
-
   private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
     lateVoters
-        .next(image, quorum.voters())
+        .next(metadata.image(), quorum.voters())
         .ifPresent(
             voter -> {
               long token = pendingRequests.remember(answer -> {});
@@ -320,10 +303,12 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       getContext()
           .getLog()
           .info("broker {} starts its metadata from a {}", setup.member().self(), snapshot);
-      becomes(MetadataSnapshot.load(snapshot.content(), snapshot.endOffset()));
+      metadata.load(snapshot);
       readMetadata();
     } else if (effect instanceof QuorumEffect.TakeSnapshot) {
-      run(new QuorumInput.SnapshotMade(image.nextOffset(), MetadataSnapshot.of(image)));
+      run(
+          new QuorumInput.SnapshotMade(
+              metadata.image().nextOffset(), MetadataSnapshot.of(metadata.image())));
     } else if (effect instanceof QuorumEffect.Led now) {
       led = now;
       activate();
@@ -378,54 +363,33 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     }
   }
 
-  /** Applies committed records to the image, with one read at a time. */
   private void readMetadata() {
-    while (!reading && image.nextOffset() < quorum.highWatermark()) {
-      long from = image.nextOffset();
-      long limit = quorum.highWatermark();
-      ByteBuffer cached = log.cached(from, limit, READ_BYTES);
-      if (cached != null) {
-        applyMetadata(cached, limit);
-      } else {
-        reading = true;
-        getContext().pipeToSelf(log.read(quorum.log(), from, limit, READ_BYTES), MetadataRead::new);
-      }
-    }
-    if (!reading) {
+    if (metadata.catchUp()) {
       activate();
       control(new ControllerInput.Committed(quorum.highWatermark()));
     }
   }
 
-  private Behavior<ReplicaMessage> onMetadataRead(MetadataRead read) {
-    reading = false;
+  private Behavior<ReplicaMessage> onMetadataRead(CommittedMetadata.WasRead read) {
+
     if (read.failure() != null) {
       getContext()
           .getLog()
           .error(
               "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
               setup.member().self(),
-              image.nextOffset(),
+              metadata.image().nextOffset(),
               read.failure());
       return Behaviors.stopped();
     }
-    applyMetadata(read.batches(), quorum.highWatermark());
+    metadata.wasRead(read.batches());
     readMetadata();
     return this;
   }
 
-  private void applyMetadata(ByteBuffer batches, long limit) {
-    becomes(MetadataFeed.apply(image, batches, limit));
-  }
-
-  private void becomes(MetadataImage newer) {
-    image = newer;
-    setup.broker().tell(new ImageChanged(image));
-  }
-
   /** Activates the controller after all earlier committed records are applied. */
   private void activate() {
-    if (led != null && !active && image.nextOffset() == led.firstOffset()) {
+    if (led != null && !active && metadata.image().nextOffset() == led.firstOffset()) {
       active = true;
       timers.startTimerWithFixedDelay(new ControllerTick(), CONTROLLER_TICK);
       if (lateVoters.areExpected()) {
@@ -435,7 +399,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
           .getLog()
           .info(
               "broker {} is the active controller in epoch {}", setup.member().self(), led.epoch());
-      control(new ControllerInput.Activated(led.epoch(), image, led.firstOffset()));
+      control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
       tellBroker(setup.member().self());
     }
   }
@@ -471,20 +435,21 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     setup.broker().tell(new ControllerMoved(leader, address, way));
   }
 
-  private void control(ControllerInput input) {
+  private Behavior<ReplicaMessage> control(ControllerInput input) {
     for (ControllerEffect effect : controller.on(input, deadline.now())) {
       if (effect instanceof ControllerEffect.Reply reply) {
         pendingRequests.answer(reply.token(), reply.response());
       } else if (effect instanceof ControllerEffect.Append append) {
         append(append.records());
       } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
-        askLogEnd(ask);
+        transport.askLogEnd(ask, setup.broker().path().toStringWithoutAddress());
       } else if (effect instanceof ControllerEffect.Warn warning) {
         getContext().getLog().warn(warning.message());
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
     }
+    return this;
   }
 
   /** Drops records of a leadership that has ended. */
@@ -493,31 +458,5 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       ByteBuffer batch = MetadataFeed.batchOf(records, System.currentTimeMillis());
       run(new QuorumInput.AppendRequested(led.epoch(), batch));
     }
-  }
-
-  private void askLogEnd(ControllerEffect.AskLogEnd ask) {
-    ActorSelection broker =
-        transport.at(ask.broker().address(), setup.broker().path().toStringWithoutAddress());
-    getContext()
-        .pipeToSelf(
-            Patterns.askWithReplyTo(
-                broker,
-                replyTo ->
-                    new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
-                LOG_END_ANSWER),
-            (end, failure) -> new LogEndSaid(ask, (ReplicaMessage.Described) end));
-  }
-
-  private Behavior<ReplicaMessage> onLogEndSaid(LogEndSaid said) {
-    if (said.end() != null) {
-      control(
-          new ControllerInput.LogEndReported(
-              said.ask().partition(),
-              said.ask().broker().id(),
-              said.ask().broker().epoch(),
-              said.end().lastEpoch(),
-              said.end().endOffset()));
-    }
-    return this;
   }
 }

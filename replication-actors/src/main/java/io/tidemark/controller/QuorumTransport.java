@@ -4,8 +4,11 @@ import akka.actor.ActorSelection;
 import akka.actor.Address;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
 import io.tidemark.quorum.QuorumEffect;
+import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -13,6 +16,11 @@ import java.util.function.IntFunction;
 
 /** Sends messages to other members of the quorum. */
 final class QuorumTransport {
+  /** The answer to {@link #askLogEnd}. */
+  record LogEnd(ControllerInput.LogEndReported report) implements ReplicaMessage.Local {}
+
+  private static final Duration LOG_END_ANSWER = Duration.ofSeconds(1);
+
   private final ActorContext<ReplicaMessage> context;
   private final IntFunction<String> addresses;
   private final Map<String, ActorSelection> members = new HashMap<>();
@@ -50,6 +58,22 @@ final class QuorumTransport {
     members
         .computeIfAbsent(address, it -> at(it, ControllerReplica.PATH))
         .tell(message, akka.actor.ActorRef.noSender());
+  }
+
+  /** Asks a broker where its replica ends. The controller asks again if no answer arrives. */
+  void askLogEnd(ControllerEffect.AskLogEnd ask, String brokerPath) {
+    Broker broker = ask.broker();
+    Patterns.askWithReplyTo(
+            at(broker.address(), brokerPath),
+            replyTo -> new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
+            LOG_END_ANSWER)
+        .thenApply(ReplicaMessage.Described.class::cast)
+        .thenApply(
+            end ->
+                new ControllerInput.LogEndReported(
+                    ask.partition(), broker.id(), broker.epoch(), end.lastEpoch(), end.endOffset()))
+        .thenApply(LogEnd::new)
+        .thenAccept(context.getSelf()::tell);
   }
 
   /** Sends requests to a controller from outside this member's actor. */
