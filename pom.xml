@@ -40,6 +40,8 @@
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
     <!-- Test classes that run at a time, each in a JVM of its own. -->
     <forkCount>2</forkCount>
+    <!-- Tests with many processes; see the profiles. -->
+    <excludedGroups>long</excludedGroups>
     <skipTests>false</skipTests>
     <!-- Who only wants to run the product is not held up by its format. -->
     <spotless.check.skip>${skipTests}</spotless.check.skip>
@@ -429,4 +431,27 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Only the tests that a plain build leaves out. -->
+      <id>long</id>
+      <properties>
+        <groups>long</groups>
+        <excludedGroups/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- No test is left out. This also holds for tests that are chosen by name. -->
+      <id>all</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
+  </profiles>
 </project>

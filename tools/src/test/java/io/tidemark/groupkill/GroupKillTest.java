@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
  * for longer than their sessions; then one member's stream stands still while the others go on. In
  * the end everything that the members have told is checked.
  */
+@Tag("long")
 class GroupKillTest {
   /** Without it, a short run. */
   private static final Integer KILLS = Integer.getInteger("tidemark.group-kill.kills");
