@@ -117,6 +117,7 @@ public final class Tidemark implements Extension {
   private final BrokerApi broker;
   private final List<NodeObserver> observers = new ArrayList<>();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
+  private final Failovers failovers = new Failovers();
   private boolean startAccepted;
 
   /**
@@ -152,7 +153,7 @@ public final class Tidemark implements Extension {
     this.settings = checkSettings(system.settings().config());
     settings.warnings().forEach(LOG::warn);
     this.storage = Storage.get(system);
-    List<PartitionId> lost = lostReplicas();
+    List<PartitionId> lost = LostReplicas.in(storage, settings.brokerId());
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
@@ -220,6 +221,16 @@ public final class Tidemark implements Extension {
   /** Whether this node is the active controller, as far as it knows. Never waits. */
   public boolean isController() {
     return address.equals(controllerAddress);
+  }
+
+  /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
+  public boolean isController(String hostAndPort) {
+    return hostAndPort.equals(controllerAddress);
+  }
+
+  /** Which nodes were fenced, and how long their entities were away. */
+  public Failovers failovers() {
+    return failovers;
   }
 
   private String topicOf(PartitionId partition) {
@@ -361,32 +372,6 @@ public final class Tidemark implements Extension {
     } else if (started != null) {
       started.tell(partition, settings.brokerId(), message);
     }
-  }
-
-  /**
-   * Replicas whose logs were removed from the directory, or may lack records. The controller
-   * removes them from the in-sync replicas, and they copy their logs again.
-   *
-   * @throws IllegalStateException when the quorum's log is among them: this node may have voted
-   */
-  private List<PartitionId> lostReplicas() {
-    List<String> missing = storage.directory().missingLogs();
-    if (missing.contains(
-        PartitionReplica.persistenceId(PartitionId.METADATA, settings.brokerId()))) {
-      throw new IllegalStateException(
-          "The log of the controller quorum is missing in %s. It had the votes of this node. Restore exactly this log, no older copy. Or delete everything in the directory: then the node copies its data from the other nodes"
-              .formatted(storage.directory().path()));
-    }
-    List<PartitionId> lost = ReplicaShards.storedOn(settings.brokerId(), missing);
-    if (!lost.isEmpty()) {
-      LOG.warn(
-          "{} logs in {} were removed or are incomplete after a disk error. They are copied again"
-              + " from other replicas: {}",
-          lost.size(),
-          storage.directory().path(),
-          lost);
-    }
-    return lost;
   }
 
   private Behavior<ReplicaMessage> controller(ActorRef<BrokerMessage> broker) {

@@ -20,6 +20,7 @@ public final class EntityFailover extends DowningProvider {
   /** Made by Akka. */
   public EntityFailover(ActorSystem system) {
     EntitySettings.check(system.settings().config());
+    EntitySettings.warnings(system.settings().config()).forEach(system.log()::warning);
   }
 
   /**

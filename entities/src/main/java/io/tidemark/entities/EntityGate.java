@@ -3,6 +3,7 @@ package io.tidemark.entities;
 import akka.actor.AbstractExtensionId;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
+import akka.actor.Address;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
@@ -37,6 +38,9 @@ final class EntityGate implements Extension {
 
   private volatile boolean ended;
 
+  /** {@code host:port} of each. */
+  private volatile Set<String> readyOthers = Set.of();
+
   static EntityGate of(ActorSystem system) {
     return Id.INSTANCE.get(system);
   }
@@ -66,6 +70,19 @@ final class EntityGate implements Extension {
         actor.tell(LOOK, ActorRef.noSender());
       }
     }
+  }
+
+  /** Whether entities can run on that node, which may be this one. */
+  boolean isReady(Address node) {
+    return node.hasLocalScope() ? isOpen() : readyOthers.contains(hostPort(node));
+  }
+
+  void othersAreReady(Set<String> addresses) {
+    readyOthers = addresses;
+  }
+
+  static String hostPort(Address address) {
+    return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
   }
 
   /** For ever. */

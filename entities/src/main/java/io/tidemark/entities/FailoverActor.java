@@ -1,13 +1,16 @@
 package io.tidemark.entities;
 
+import static io.tidemark.entities.EntityGate.hostPort;
+
 import akka.actor.AbstractActorWithTimers;
 import akka.actor.ActorRef;
-import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent;
 import akka.cluster.ClusterEvent.CurrentClusterState;
+import akka.cluster.ClusterEvent.MemberEvent;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
@@ -19,6 +22,7 @@ import akka.remote.artery.QuarantinedEvent;
 import akka.remote.artery.ThisActorSystemQuarantinedEvent;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.TidemarkSettings;
+import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerResponse;
@@ -51,18 +55,17 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final EntityGate gate = EntityGate.of(getContext().getSystem());
   private final long origin = System.nanoTime();
   private final FailoverCore core;
+  private final FailoverTimes times;
   private Tidemark tidemark;
 
   FailoverActor() {
     TidemarkSettings settings = TidemarkSettings.from(getContext().getSystem().settings().config());
     UniqueAddress self = cluster.selfUniqueAddress();
+    long session = settings.controller().sessionTimeout().toNanos();
+    this.times = new FailoverTimes(session);
     this.core =
         new FailoverCore(
-            settings.brokerId(),
-            self.longUid(),
-            hostPort(self.address()),
-            settings.controller().sessionTimeout().toNanos(),
-            now());
+            settings.brokerId(), self.longUid(), hostPort(self.address()), session, now());
   }
 
   /** Not on this thread: Tidemark waits for Akka Cluster, which waits for this actor. */
@@ -92,9 +95,10 @@ final class FailoverActor extends AbstractActorWithTimers {
     return receiveBuilder()
         .match(Started.class, this::onStarted)
         .match(MetadataChanged.class, this::onMetadataChanged)
-        .match(ProcessEnded.class, it -> core.processEnded(it.incarnation()))
+        .match(ProcessEnded.class, this::onProcessEnded)
+        .match(MemberEvent.class, this::onMemberChanged)
         .match(Confirmed.class, this::onConfirmed)
-        .match(Tick.class, tick -> perform(core.timePassed(others(), now())))
+        .match(Tick.class, tick -> timePassed())
         .match(ThisActorSystemQuarantinedEvent.class, this::onQuarantined)
         .match(akka.actor.Status.Failure.class, this::onNotStarted)
         .build();
@@ -115,6 +119,7 @@ final class FailoverActor extends AbstractActorWithTimers {
             self.tell(new ProcessEnded(incarnation), ActorRef.noSender());
           }
         });
+    cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
     getTimers().startTimerWithFixedDelay("tick", new Tick(), TICK);
   }
 
@@ -126,14 +131,49 @@ final class FailoverActor extends AbstractActorWithTimers {
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
     perform(core.metadataChanged(metadata.nextOffset(), metadata.brokers().values(), now()));
+    times.metadataChanged(metadata.brokers().values(), controllerId(), now());
     // A member that was fenced goes now.
-    perform(core.timePassed(others(), now()));
+    timePassed();
+  }
+
+  private void onProcessEnded(ProcessEnded ended) {
+    core.processEnded(ended.incarnation());
+    times.processEnded(FailoverCore.uidOf(ended.incarnation()), now());
+  }
+
+  private void onMemberChanged(MemberEvent event) {
+    long uid = event.member().uniqueAddress().longUid();
+    MemberStatus status = event.member().status();
+    if (status == MemberStatus.leaving() || status == MemberStatus.exiting()) {
+      times.left(uid);
+    } else if (status == MemberStatus.removed() && !cluster.isTerminated()) {
+      // Not while this node ends: it sees all members as removed then.
+      times.removed(uid, now());
+    }
+  }
+
+  private void timePassed() {
+    List<FailoverCore.Member> others = others();
+    perform(core.timePassed(others, now()));
+    gate.othersAreReady(core.ready(others));
+    times.takeComplete().forEach(it -> FailoverReports.report(it, tidemark.failovers()));
+  }
+
+  private int controllerId() {
+    return tidemark.broker().image().brokers().values().stream()
+        .filter(broker -> tidemark.isController(broker.address()))
+        .mapToInt(Broker::id)
+        .findAny()
+        .orElse(-1);
   }
 
   private void onConfirmed(Confirmed answer) {
     core.confirmed(answer.requestId(), answer.response(), now());
+    if (answer.response() instanceof ControllerResponse.SessionConfirmed) {
+      times.confirmed(controllerId(), now());
+    }
     openGate();
-    perform(core.timePassed(others(), now()));
+    timePassed();
   }
 
   private void openGate() {
@@ -236,10 +276,6 @@ final class FailoverActor extends AbstractActorWithTimers {
     } else {
       log.info(report.message());
     }
-  }
-
-  private static String hostPort(Address address) {
-    return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
   }
 
   private long now() {

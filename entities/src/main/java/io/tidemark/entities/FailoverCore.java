@@ -122,6 +122,18 @@ final class FailoverCore {
     return List.of(new Report(true, message.formatted(brokerId, address, reason)), new EndNode());
   }
 
+  /** The addresses of the members that may get shards, because the quorum gives them leases. */
+  Set<String> ready(Collection<Member> others) {
+    Set<String> ready = new HashSet<>();
+    for (Member member : others) {
+      Broker broker = brokers.get(member.uid());
+      if (broker != null && !broker.fenced() && !broker.interrupted()) {
+        ready.add(member.address());
+      }
+    }
+    return ready;
+  }
+
   /** When this node's entities have to stop, unless that changes; see {@link SessionLease}. */
   long leaseEndsAt() {
     return lease.endsAt();
@@ -171,7 +183,10 @@ final class FailoverCore {
   private void down(Member member, String reason, List<FailoverEffect> out) {
     if (downed.add(member.uid())) {
       String message = "The controller quorum has fenced %s: %s. Its entities move to other nodes";
-      out.add(new Report(true, message.formatted(member.address(), reason)));
+      Broker broker = brokers.get(member.uid());
+      if (broker == null || !broker.shuttingDown()) {
+        out.add(new Report(true, message.formatted(member.address(), reason)));
+      }
       out.add(new Down(member));
     }
   }
@@ -207,7 +222,7 @@ final class FailoverCore {
     }
   }
 
-  private static long uidOf(UUID incarnation) {
+  static long uidOf(UUID incarnation) {
     return incarnation.getLeastSignificantBits();
   }
 }

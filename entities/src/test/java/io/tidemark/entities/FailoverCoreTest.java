@@ -15,6 +15,7 @@ import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,7 @@ class FailoverCoreTest {
     return new UUID(9, uid);
   }
 
-  private static Broker broker(int id, long uid, boolean fenced, boolean expired) {
+  static Broker broker(int id, long uid, boolean fenced, boolean expired) {
     return new Broker(
         id,
         1,
@@ -87,6 +88,15 @@ class FailoverCoreTest {
     pass(20 * MS, OTHER);
 
     assertEquals(20 * MS + SESSION * 9 / 10, core.leaseEndsAt());
+  }
+
+  @Test
+  void only_members_that_can_get_a_lease_are_ready() {
+    change(0, broker(2, 2, false, false), broker(3, 3, true, false), broker(4, 4, false, false));
+    Member fenced = new Member("h:3", 3, true);
+    Member restarted = new Member("h:4", 44, true);
+
+    assertEquals(Set.of("h:2"), core.ready(List.of(OTHER, fenced, restarted)));
   }
 
   @Test

@@ -1,0 +1,32 @@
+package io.tidemark.entities;
+
+import io.tidemark.cluster.Failover;
+import io.tidemark.cluster.Failovers;
+import io.tidemark.controller.Broker;
+import java.time.Duration;
+import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reports fail-overs to the log, and to metrics and dashboards. */
+final class FailoverReports {
+  private static final Logger LOG = LoggerFactory.getLogger(EntityFailover.class);
+
+  private FailoverReports() {}
+
+  static void report(FailoverTimes.Measured measured, Failovers failovers) {
+    Broker node = measured.broker();
+    int controller = measured.controllerId();
+    Duration away = Duration.ofNanos(measured.awayNanos());
+    failovers.add(
+        new Failover(Instant.now(), node.id(), node.address(), node.expired(), controller, away));
+    LOG.warn(
+        "Node {} ({}) was fenced by {}, because {}. Its entities were away for {} ms, and start on"
+            + " other nodes now",
+        node.id(),
+        node.address(),
+        controller < 0 ? "the controller" : "the controller on node " + controller,
+        node.expired() ? "it was silent" : "its process ended",
+        away.toMillis());
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.FailoverCoreTest.broker;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.controller.Broker;
+import io.tidemark.entities.FailoverTimes.Measured;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FailoverTimesTest {
+  private static final Broker ALIVE = broker(2, 22, false, false);
+  private static final Broker DEAD = broker(2, 22, true, false);
+  private static final Broker SILENT = broker(2, 22, true, true);
+
+  private final FailoverTimes times = new FailoverTimes(2_000);
+
+  FailoverTimesTest() {
+    times.metadataChanged(List.of(ALIVE), 1, 0);
+  }
+
+  @Test
+  void entities_are_away_from_the_end_of_their_process_to_its_removal() {
+    times.processEnded(22, 100);
+    times.metadataChanged(List.of(DEAD), 3, 150);
+    assertEquals(List.of(), times.takeComplete());
+
+    times.removed(22, 400);
+
+    assertEquals(List.of(new Measured(DEAD, 3, 300)), times.takeComplete());
+    assertEquals(List.of(), times.takeComplete());
+  }
+
+  @Test
+  void the_session_of_a_silent_node_counts_also_when_the_metadata_arrives_last() {
+    times.removed(22, 5_000);
+    times.metadataChanged(List.of(SILENT), 1, 5_010);
+
+    assertEquals(List.of(new Measured(SILENT, 1, 1_990)), times.takeComplete());
+  }
+
+  @Test
+  void the_election_after_a_silent_controller_counts() {
+    times.confirmed(2, 1_000);
+    times.confirmed(3, 2_200);
+    times.metadataChanged(List.of(SILENT), 3, 4_200);
+    times.removed(22, 4_400);
+
+    assertEquals(List.of(new Measured(SILENT, 3, 3_400)), times.takeComplete());
+  }
+
+  @Test
+  void a_node_that_restarts_before_it_is_fenced_is_reported() {
+    times.metadataChanged(List.of(broker(2, 23, false, false)), 1, 100);
+    times.removed(22, 300);
+
+    assertEquals(List.of(new Measured(ALIVE, 1, 200)), times.takeComplete());
+  }
+}
