@@ -334,7 +334,8 @@ public final class Tidemark implements Extension {
             settings.maxMessageBytes(),
             storage.replicasAreComplete(),
             lost,
-            clientPort == null ? "" : clientPort.address());
+            clientPort == null ? "" : clientPort.address(),
+            0);
     return new BrokerNode.Setup(
         registration,
         this::tellReplica,

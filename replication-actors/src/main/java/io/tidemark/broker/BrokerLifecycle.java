@@ -123,7 +123,8 @@ final class BrokerLifecycle {
             registration.maxMessageBytes(),
             clean,
             lost,
-            registration.kafkaAddress());
+            registration.kafkaAddress(),
+            registration.clientPort());
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
     outstanding = false;

@@ -151,6 +151,12 @@ final class ActiveController {
     if (request instanceof AlterPartitionReassignment r) {
       return Reassignment.alter(r, changes);
     }
+    if (request instanceof ControllerRequest.AlterAcls r) {
+      return AclChanges.alter(r, changes);
+    }
+    if (request instanceof ControllerRequest.ListAcls r) {
+      return AclChanges.list(r, changes.image());
+    }
     return producerIds.give(changes);
   }
 

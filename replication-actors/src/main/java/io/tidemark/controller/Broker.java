@@ -19,6 +19,7 @@ import java.util.UUID;
  * @param expired whether it was fenced because of a session timeout since it registered; its
  *     session lease has ended
  * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
+ * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
  */
 public record Broker(
     int id,
@@ -33,9 +34,10 @@ public record Broker(
     boolean shuttingDown,
     boolean interrupted,
     boolean expired,
-    String kafkaAddress) {
+    String kafkaAddress,
+    int clientPort) {
 
-  /** A broker without a port for Kafka's clients. */
+  /** A broker without ports for clients. */
   public Broker(
       int id,
       long epoch,
@@ -62,7 +64,8 @@ public record Broker(
         shuttingDown,
         interrupted,
         expired,
-        "");
+        "",
+        0);
   }
 
   /** Returns whether it may join an ISR and become leader. */
@@ -84,7 +87,8 @@ public record Broker(
         shuttingDown,
         true,
         expired || forSilence,
-        kafkaAddress);
+        kafkaAddress,
+        clientPort);
   }
 
   Broker asUnfenced() {
@@ -101,7 +105,8 @@ public record Broker(
         shuttingDown,
         interrupted,
         expired,
-        kafkaAddress);
+        kafkaAddress,
+        clientPort);
   }
 
   Broker withShuttingDown() {
@@ -118,6 +123,7 @@ public record Broker(
         true,
         interrupted,
         expired,
-        kafkaAddress);
+        kafkaAddress,
+        clientPort);
   }
 }

@@ -79,7 +79,8 @@ final class BrokerRegistration {
             request.livenessPort(),
             request.rack(),
             request.maxMessageBytes(),
-            request.kafkaAddress()));
+            request.kafkaAddress(),
+            request.clientPort()));
     sessions.heard(id, nowNanos);
     sessions.statusChanged(id, changes.image().nextOffset());
     return new BrokerRegistered(ErrorCode.NONE, epoch);
@@ -122,6 +123,8 @@ final class BrokerRegistration {
         || request.address() == null
         || request.livenessPort() < 0
         || request.livenessPort() > 65_535
+        || request.clientPort() < 0
+        || request.clientPort() > 65_535
         || request.maxMessageBytes() <= 0
         || request.lost() == null
         || request.kafkaAddress() == null

@@ -39,6 +39,7 @@ import org.pcollections.TreePMap;
  * @param partitions the state of each partition
  * @param assignments the partitions with a replica on each broker
  * @param nextProducerId all IDs below it are already assigned
+ * @param acls the access rules
  */
 public record MetadataImage(
     long nextOffset,
@@ -48,7 +49,8 @@ public record MetadataImage(
     PMap<UUID, Topic> topicsById,
     PMap<PartitionId, PartitionState> partitions,
     PMap<Integer, PSet<PartitionId>> assignments,
-    long nextProducerId) {
+    long nextProducerId,
+    Acls acls) {
 
   public static final MetadataImage EMPTY =
       new MetadataImage(
@@ -59,7 +61,8 @@ public record MetadataImage(
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           HashTreePMap.empty(),
-          0);
+          0,
+          Acls.NONE);
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
@@ -102,6 +105,10 @@ public record MetadataImage(
       draft.put(r.partition(), r.state());
     } else if (record instanceof ProducerIdsGiven r) {
       draft.nextProducerId = r.next();
+    } else if (record instanceof MetadataRecord.AclCreated r) {
+      draft.acls = acls.plus(r.acl());
+    } else if (record instanceof MetadataRecord.AclDeleted r) {
+      draft.acls = acls.minus(r.acl());
     }
     return draft.image(offset + 1);
   }
@@ -164,7 +171,8 @@ public record MetadataImage(
         r.shuttingDown(),
         r.interrupted(),
         r.expired(),
-        r.kafkaAddress());
+        r.kafkaAddress(),
+        r.clientPort());
   }
 
   private static Broker registered(long offset, BrokerRegistered r) {
@@ -181,7 +189,8 @@ public record MetadataImage(
         false,
         false,
         false,
-        r.kafkaAddress());
+        r.kafkaAddress(),
+        r.clientPort());
   }
 
   private Broker broker(int id, long epoch) {
@@ -209,6 +218,7 @@ public record MetadataImage(
     private PMap<PartitionId, PartitionState> partitions;
     private PMap<Integer, PSet<PartitionId>> assignments;
     private long nextProducerId;
+    private Acls acls;
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;
@@ -218,6 +228,7 @@ public record MetadataImage(
       partitions = image.partitions;
       assignments = image.assignments;
       nextProducerId = image.nextProducerId;
+      acls = image.acls;
     }
 
     private void put(Topic topic) {
@@ -254,7 +265,8 @@ public record MetadataImage(
           topicsById,
           partitions,
           assignments,
-          nextProducerId);
+          nextProducerId,
+          acls);
     }
   }
 }

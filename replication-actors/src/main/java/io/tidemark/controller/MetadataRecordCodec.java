@@ -51,6 +51,8 @@ public final class MetadataRecordCodec {
     @Type(value = MetadataRecord.PartitionChanged.class, name = "partition-changed"),
     @Type(value = MetadataRecord.ProducerIdsGiven.class, name = "producer-ids-given"),
     @Type(value = MetadataRecord.NoOperation.class, name = "no-operation"),
+    @Type(value = MetadataRecord.AclCreated.class, name = "acl-created"),
+    @Type(value = MetadataRecord.AclDeleted.class, name = "acl-deleted"),
   })
   private interface Kinds {}
 

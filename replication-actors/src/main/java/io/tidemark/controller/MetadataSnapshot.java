@@ -37,7 +37,8 @@ final class MetadataSnapshot {
               broker.shuttingDown(),
               broker.interrupted(),
               broker.expired(),
-              broker.kafkaAddress()));
+              broker.kafkaAddress(),
+              broker.clientPort()));
     }
     for (Topic topic : image.topicsByName().values()) {
       records.add(new TopicCreated(topic.name(), topic.id(), topic.configs()));
@@ -45,6 +46,7 @@ final class MetadataSnapshot {
           .partitionsOf(topic.name())
           .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
     }
+    image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
     records.add(new ProducerIdsGiven(image.nextProducerId()));
     return MetadataFeed.batchOf(records, 0);
   }

@@ -25,6 +25,11 @@ final class TopicCreation {
    */
   static final int MAX_PARTITIONS_IN_ALL = 10_000;
 
+  /**
+   * Settings are stored as they are given, and a batch of the metadata log must fit into a message.
+   */
+  private static final int MAX_VALUE_LENGTH = 100;
+
   /** Can never change, because it decides which coordinator a group has. */
   private static final int GROUPS_PARTITIONS = 8;
 
@@ -86,6 +91,10 @@ final class TopicCreation {
       return refuse(
           ErrorCode.INVALID_REQUEST, "the request to create topic '%s' has no topic id", name);
     }
+    if (request.topicId().equals(PartitionId.METADATA.topicId())) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST, "topic '%s' cannot have the id of the metadata log", name);
+    }
     Topic known = image.topicsByName().get(name);
     if (known != null && known.id().equals(request.topicId())) {
       // This is a retry: the answer to an earlier request was lost.
@@ -146,6 +155,14 @@ final class TopicCreation {
             "topic '%s': setting '%s' has no value; omit the setting to use its default",
             request.name(),
             setting.getKey());
+      }
+      if (setting.getValue().length() > MAX_VALUE_LENGTH) {
+        return refuse(
+            ErrorCode.INVALID_CONFIG,
+            "topic '%s': the value of '%s' has more than %d characters",
+            request.name(),
+            setting.getKey(),
+            MAX_VALUE_LENGTH);
       }
     }
     Map<String, String> configs = new HashMap<>(defaults);

@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Acl.Resource;
 import io.tidemark.common.ErrorCode;
 
 /**
@@ -13,34 +15,13 @@ public record Access(Operation operation, Resource resource, String name) {
   /** Requests between nodes. */
   public static final Access CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
 
-  /** Kafka's {@code AclOperation}; only the operations that requests use. */
-  public enum Operation {
-    READ,
-    WRITE,
-    CREATE,
-    DELETE,
-    ALTER,
-    DESCRIBE,
-    CLUSTER_ACTION,
-    IDEMPOTENT_WRITE
-  }
-
-  /** Kafka's {@code ResourceType}. */
-  public enum Resource {
-    TOPIC(ErrorCode.TOPIC_AUTHORIZATION_FAILED),
-    GROUP(ErrorCode.GROUP_AUTHORIZATION_FAILED),
-    CLUSTER(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
-
-    private final ErrorCode denied;
-
-    Resource(ErrorCode denied) {
-      this.denied = denied;
-    }
-
-    /** The error code when the caller is not authorized. */
-    public ErrorCode denied() {
-      return denied;
-    }
+  /** The error code when the caller is not authorized. */
+  public ErrorCode denied() {
+    return switch (resource) {
+      case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;
+      case CLUSTER -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    };
   }
 
   public static Access topic(Operation operation, String name) {

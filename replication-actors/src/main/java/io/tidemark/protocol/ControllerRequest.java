@@ -2,8 +2,9 @@ package io.tidemark.protocol;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.Access.Operation;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,7 +28,9 @@ import java.util.UUID;
       name = "alter-partition-reassignment"),
   @JsonSubTypes.Type(value = ControllerRequest.AddVoter.class, name = "add-voter"),
   @JsonSubTypes.Type(value = ControllerRequest.RemoveVoter.class, name = "remove-voter"),
-  @JsonSubTypes.Type(value = ControllerRequest.InitProducerId.class, name = "init-producer-id")
+  @JsonSubTypes.Type(value = ControllerRequest.InitProducerId.class, name = "init-producer-id"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterAcls.class, name = "alter-acls"),
+  @JsonSubTypes.Type(value = ControllerRequest.ListAcls.class, name = "list-acls")
 })
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
@@ -51,6 +54,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param lost partitions whose replicas' logs have disappeared from the directory since the last
    *     run
    * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
+   * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
    */
   record RegisterBroker(
       int brokerId,
@@ -63,10 +67,11 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int maxMessageBytes,
       boolean clean,
       List<PartitionId> lost,
-      @OptionalField String kafkaAddress)
+      @OptionalField String kafkaAddress,
+      @OptionalField int clientPort)
       implements ControllerRequest {
 
-    /** A broker without a port for Kafka's clients. */
+    /** A broker without ports for clients. */
     public RegisterBroker(
         int brokerId,
         UUID incarnation,
@@ -89,7 +94,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           maxMessageBytes,
           clean,
           lost,
-          "");
+          "",
+          0);
     }
 
     @Override
@@ -253,6 +259,31 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     @Override
     public Access access() {
       return Access.cluster(Operation.IDEMPOTENT_WRITE);
+    }
+  }
+
+  /** Creates and deletes access rules in one step, at most {@link Acl#MAX_PER_MESSAGE}. */
+  record AlterAcls(List<Acl> create, List<Acl> delete) implements ControllerRequest {
+    public AlterAcls {
+      create = List.copyOf(create);
+      delete = List.copyOf(delete);
+    }
+
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
+    }
+  }
+
+  /**
+   * Lists access rules in their order.
+   *
+   * @param after the last rule of the previous answer; null for the first request
+   */
+  record ListAcls(Acl after) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.DESCRIBE);
     }
   }
 }

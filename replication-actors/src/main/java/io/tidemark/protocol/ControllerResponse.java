@@ -2,8 +2,10 @@ package io.tidemark.protocol;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import java.util.List;
 import java.util.UUID;
 
 /** Answers of the active controller. They are sent after the facts in them are committed. */
@@ -16,7 +18,8 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerResponse.Done.class, name = "done"),
   @JsonSubTypes.Type(value = ControllerResponse.TopicCreated.class, name = "topic-created"),
   @JsonSubTypes.Type(value = ControllerResponse.PartitionAltered.class, name = "partition-altered"),
-  @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id")
+  @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
+  @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed")
 })
 public sealed interface ControllerResponse extends Response {
 
@@ -45,4 +48,9 @@ public sealed interface ControllerResponse extends Response {
       implements ControllerResponse {}
 
   record ProducerIdGiven(ErrorCode error, long producerId) implements ControllerResponse {}
+
+  /**
+   * @param acls fewer than {@link Acl#MAX_PER_MESSAGE} when there are no more
+   */
+  record AclsListed(ErrorCode error, List<Acl> acls) implements ControllerResponse {}
 }

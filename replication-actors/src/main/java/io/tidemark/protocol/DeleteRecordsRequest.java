@@ -1,7 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.Access.Operation;
 
 /**
  * Deletes the records below an offset (KIP-107).

@@ -2,6 +2,7 @@ package io.tidemark.protocol;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
 import java.util.List;
 
@@ -20,7 +21,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
 
   /** The operation to authorize. */
   default Access access() {
-    return Access.group(Access.Operation.READ, groupId());
+    return Access.group(Acl.Operation.READ, groupId());
   }
 
   @Override
@@ -76,7 +77,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   record FetchOffsets(String groupId) implements GroupRequest {
     @Override
     public Access access() {
-      return Access.group(Access.Operation.DESCRIBE, groupId);
+      return Access.group(Acl.Operation.DESCRIBE, groupId);
     }
   }
 

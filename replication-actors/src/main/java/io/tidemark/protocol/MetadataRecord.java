@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.Acl;
 import io.tidemark.common.PartitionState;
 import java.util.Map;
 import java.util.UUID;
@@ -22,10 +23,11 @@ public sealed interface MetadataRecord {
       int livenessPort,
       String rack,
       int maxMessageBytes,
-      @OptionalField String kafkaAddress)
+      @OptionalField String kafkaAddress,
+      @OptionalField int clientPort)
       implements MetadataRecord {
 
-    /** A broker without a port for Kafka's clients. */
+    /** A broker without ports for clients. */
     public BrokerRegistered(
         int brokerId,
         UUID incarnation,
@@ -34,7 +36,7 @@ public sealed interface MetadataRecord {
         int livenessPort,
         String rack,
         int maxMessageBytes) {
-      this(brokerId, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, "");
+      this(brokerId, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, "", 0);
     }
   }
 
@@ -67,7 +69,8 @@ public sealed interface MetadataRecord {
       boolean shuttingDown,
       @OptionalField boolean interrupted,
       @OptionalField boolean expired,
-      @OptionalField String kafkaAddress)
+      @OptionalField String kafkaAddress,
+      @OptionalField int clientPort)
       implements MetadataRecord {}
 
   record TopicCreated(String name, UUID topicId, Map<String, String> configs)
@@ -91,4 +94,8 @@ public sealed interface MetadataRecord {
 
   /** All producer IDs below {@code next} are already assigned. */
   record ProducerIdsGiven(long next) implements MetadataRecord {}
+
+  record AclCreated(Acl acl) implements MetadataRecord {}
+
+  record AclDeleted(Acl acl) implements MetadataRecord {}
 }

@@ -1,7 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.Access.Operation;
 
 /**
  * Requests the end offset of {@code epoch} in the leader's log: OffsetsForLeaderEpoch (KIP-101,

@@ -1,8 +1,8 @@
 package io.tidemark.protocol;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.Access.Operation;
 import java.nio.ByteBuffer;
 
 /**

@@ -112,8 +112,7 @@ public final class RequestGate {
       String who = caller.principal().isEmpty() ? "anonymous" : caller.principal();
       counted.accept(
           request.refused(
-              access.resource().denied(),
-              "caller '%s' is not authorized for: %s".formatted(who, access)));
+              access.denied(), "caller '%s' is not authorized for: %s".formatted(who, access)));
     }
   }
 

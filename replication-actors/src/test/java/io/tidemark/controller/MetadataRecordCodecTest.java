@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acl;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
@@ -30,6 +31,9 @@ import org.junit.jupiter.api.Test;
 class MetadataRecordCodecTest {
   private static final UUID ID = UUID.fromString("0f0e0d0c-0b0a-4908-8706-050403020100");
 
+  private static final Acl RULE =
+      Acl.deny("User:a", Acl.Operation.READ, Acl.Resource.GROUP, "g").prefixed();
+
   private static final List<MetadataRecord> ONE_OF_EACH =
       List.of(
           new LeaderStarted(3, 7),
@@ -52,7 +56,10 @@ class MetadataRecordCodecTest {
               false,
               true,
               true,
-              "k:9092"),
+              "k:9092",
+              7002),
+          new MetadataRecord.AclCreated(RULE),
+          new MetadataRecord.AclDeleted(RULE),
           new TopicCreated("orders", ID, Map.of("min-insync-replicas", "2")),
           new PartitionChanged(
               new PartitionId(ID, 5),

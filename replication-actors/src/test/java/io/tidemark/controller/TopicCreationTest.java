@@ -193,4 +193,16 @@ class TopicCreationTest {
     return controller.error(
         new CreateTopic(controller.topicId(), name, partitions, replicationFactor, configs));
   }
+
+  @Test
+  void a_client_can_neither_take_the_id_of_the_metadata_log_nor_fill_that_log_with_a_setting() {
+    ControllerFixture one = ControllerFixture.withBrokers(1);
+    Map<String, String> padded = Map.of("min-insync-replicas", "0".repeat(1 << 20) + 1);
+
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        one.error(new CreateTopic(PartitionId.METADATA.topicId(), "a", 1, 1, Map.of())));
+    assertEquals(
+        ErrorCode.INVALID_CONFIG, one.error(new CreateTopic(one.topicId(), "a", 1, 1, padded)));
+  }
 }

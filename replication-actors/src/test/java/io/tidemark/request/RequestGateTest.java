@@ -3,9 +3,9 @@ package io.tidemark.request;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access;
-import io.tidemark.protocol.Access.Operation;
 import io.tidemark.protocol.ControllerRequest.AddVoter;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;

@@ -1,0 +1,56 @@
+package io.tidemark.controller;
+
+import static io.tidemark.controller.Refusal.refuse;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+
+/** Creates, deletes and lists access rules. A repeated request changes nothing. */
+final class AclChanges {
+  static final int MAX_ACLS = 10_000;
+
+  private AclChanges() {}
+
+  static ControllerResponse alter(ControllerRequest.AlterAcls request, Changes changes) {
+    if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "one request can change at most %d ACLs; send several",
+          Acl.MAX_PER_MESSAGE);
+    }
+    for (Acl acl : request.create()) {
+      if (acl.problem() != null) {
+        return refuse(ErrorCode.INVALID_REQUEST, "%s", acl.problem());
+      }
+    }
+    Set<Acl> known = changes.image().acls().all();
+    List<Acl> created =
+        request.create().stream().distinct().filter(acl -> !known.contains(acl)).toList();
+    if (known.size() + created.size() > MAX_ACLS) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "a cluster can have at most %d ACLs; replace some by rules for prefixes",
+          MAX_ACLS);
+    }
+    created.forEach(acl -> changes.add(new MetadataRecord.AclCreated(acl)));
+    for (Acl acl : request.delete()) {
+      if (changes.image().acls().all().contains(acl)) {
+        changes.add(new MetadataRecord.AclDeleted(acl));
+      }
+    }
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+
+  static ControllerResponse list(ControllerRequest.ListAcls request, MetadataImage image) {
+    NavigableSet<Acl> all = image.acls().all();
+    Set<Acl> rest = request.after() == null ? all : all.tailSet(request.after(), false);
+    return new ControllerResponse.AclsListed(
+        ErrorCode.NONE, rest.stream().limit(Acl.MAX_PER_MESSAGE).toList());
+  }
+}
