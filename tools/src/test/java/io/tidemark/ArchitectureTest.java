@@ -83,13 +83,16 @@ class ArchitectureTest {
           Map.entry("common", Set.of()),
           Map.entry("client.core", Set.of("protocol", "record", "settings")),
           Map.entry("protocol", Set.of("log", "record")),
+          // Settings, limits and quotas that all ports share.
+          Map.entry("security", Set.of("settings")),
           // Where each request is authorized, counted and timed.
-          Map.entry("request", Set.of("protocol", "metrics")),
+          Map.entry("request", Set.of("security", "protocol", "metrics")),
           Map.entry("wire", Set.of("request", "protocol", "log", "record")),
           // On which thread the actors of the data path run, and timers for them.
           Map.entry("dispatch", Set.of()),
           // Connections of the data path, beside the actor system's transport.
-          Map.entry("channel", Set.of("dispatch", "wire")),
+          Map.entry(
+              "channel", Set.of("dispatch", "wire", "protocol", "request", "security", "settings")),
           Map.entry(
               "replica",
               Set.of("channel", "dispatch", "request", "wire", "protocol", "log", "record")),
@@ -100,6 +103,7 @@ class ArchitectureTest {
           Map.entry(
               "broker",
               Set.of(
+                  "security",
                   "controller",
                   "coordinator",
                   "replica",
@@ -113,6 +117,7 @@ class ArchitectureTest {
           Map.entry(
               "client",
               Set.of(
+                  "security",
                   "client.core",
                   "group",
                   "serialization",
@@ -125,6 +130,7 @@ class ArchitectureTest {
           Map.entry(
               "cluster",
               Set.of(
+                  "security",
                   "client",
                   "broker",
                   "channel",
@@ -174,7 +180,8 @@ class ArchitectureTest {
                   "record")),
           // Sharded entities as an application has them.
           Map.entry("cli.accounts", Set.of()),
-          Map.entry("cli.local", Set.of("cluster", "client", "wire", "protocol", "record")));
+          Map.entry(
+              "cli.local", Set.of("channel", "cluster", "client", "wire", "protocol", "record")));
 
   private static final Set<String> PURE =
       Set.of(

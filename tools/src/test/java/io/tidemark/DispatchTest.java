@@ -40,6 +40,7 @@ class DispatchTest {
           Map.entry("CoordinatorReplica ReplicaResponse", "refused: it does not ask for them"),
           Map.entry("ReaderCore ReplicaResponse", "refused: readers do not ask for them"),
           Map.entry("PendingProduces Verdict", "what is not refused is appended"),
+          Map.entry("ClientRequests BrokerMessage", "refused: only nodes send the others"),
           Map.entry("ClusterJoin Decision", "it waits"),
           Map.entry("PartitionFeed Start", "it begins as the settings say"));
 

@@ -1,34 +1,30 @@
 package io.tidemark.cluster;
 
+import io.tidemark.channel.Connection;
+import io.tidemark.channel.Connections;
+import io.tidemark.channel.Listener;
+import io.tidemark.channel.Port;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectableChannel;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
 import java.util.HashMap;
-import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects within milliseconds that another node's process has ended. The kernel then closes an idle
- * connection and refuses the next one. No data is sent. A node that lost its network closes no
- * connection: session timeouts detect that. A false alarm moves leaders, but loses no data.
+ * connection and refuses the next one. Only a greeting and pings are sent. A node that lost its
+ * network closes no connection: session timeouts detect that. A false alarm moves leaders, but
+ * loses no data.
  */
-final class Liveness implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
+final class Liveness {
+  /** The longest pause before the next connection to a node. */
+  private static final long RETRY_NANOS = 500_000_000;
 
-  /** The pause before the next connection to an unreachable node. */
-  private static final long RETRY_MILLIS = 500;
+  private static final long FIRST_RETRY_NANOS = 1_000_000;
 
   /** Where the process of one incarnation of a broker listens. */
   record Peer(UUID incarnation, InetSocketAddress address) {}
@@ -36,10 +32,9 @@ final class Liveness implements AutoCloseable {
   private static final class Link {
     private final int broker;
     private final Peer peer;
-    private SocketChannel channel;
+    private Connection connection;
     private boolean wasConnected;
-    private boolean reported;
-    private long retryAt;
+    private long pauseNanos;
 
     Link(int broker, Peer peer) {
       this.broker = broker;
@@ -47,32 +42,27 @@ final class Liveness implements AutoCloseable {
     }
   }
 
-  private final ServerSocketChannel server;
-  private final Selector selector;
+  private final Connections connections;
+  private final Listener listener;
   private final BiConsumer<Integer, UUID> died;
-  private final AtomicReference<Map<Integer, Peer>> wanted = new AtomicReference<>(Map.of());
+
+  /** Only the thread of the greetings uses them. */
   private final Map<Integer, Link> links = new HashMap<>();
+
   private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
-  private final ByteBuffer sink = ByteBuffer.allocate(64);
-  private volatile boolean closed;
 
   /**
-   * @param died gets broker and incarnation, on this class's own thread
+   * @param died gets broker and incarnation; it must not block
    */
-  Liveness(String host, BiConsumer<Integer, UUID> died) throws IOException {
+  Liveness(Connections connections, BiConsumer<Integer, UUID> died) {
+    this.connections = connections;
     this.died = died;
-    this.selector = Selector.open();
-    this.server = ServerSocketChannel.open();
-    server.bind(new InetSocketAddress(host, 0));
-    server.configureBlocking(false);
-    server.register(selector, SelectionKey.OP_ACCEPT);
-    Thread thread = new Thread(this::run, "tidemark-liveness");
-    thread.setDaemon(true);
-    thread.start();
+    this.listener = connections.listen(Port.LIVENESS);
+    listener.accept((connection, node) -> connection.keepIdle());
   }
 
   int port() {
-    return server.socket().getLocalPort();
+    return listener.number();
   }
 
   /** The brokers whose last known process has ended. */
@@ -82,136 +72,58 @@ final class Liveness implements AutoCloseable {
 
   /** Replaces the brokers to watch. */
   void watch(Map<Integer, Peer> peers) {
-    wanted.set(Map.copyOf(peers));
-    selector.wakeup();
+    Map<Integer, Peer> wanted = Map.copyOf(peers);
+    connections.schedule(0, () -> replace(wanted));
   }
 
-  private void run() {
-    while (!closed) {
-      try {
-        selector.select(RETRY_MILLIS);
-        for (Iterator<SelectionKey> keys = selector.selectedKeys().iterator(); keys.hasNext(); ) {
-          SelectionKey key = keys.next();
-          keys.remove();
-          ready(key);
-        }
-        keepUp();
-      } catch (IOException | RuntimeException e) {
-        LOG.warn("liveness connections: {}", e.toString());
-      }
-    }
-    closeAll();
-  }
-
-  private void ready(SelectionKey key) throws IOException {
-    if (!key.isValid()) {
-      return;
-    }
-    if (key.isAcceptable()) {
-      SocketChannel accepted = server.accept();
-      if (accepted != null) {
-        accepted.configureBlocking(false);
-        accepted.register(selector, SelectionKey.OP_READ);
-      }
-      return;
-    }
-    Link link = (Link) key.attachment();
-    SocketChannel channel = (SocketChannel) key.channel();
-    try {
-      if (key.isConnectable() && channel.finishConnect()) {
-        link.wasConnected = true;
-        key.interestOps(SelectionKey.OP_READ);
-      }
-      if (key.isReadable()) {
-        sink.clear();
-        if (channel.read(sink) < 0) {
-          lost(link, channel);
+  private void replace(Map<Integer, Peer> peers) {
+    for (Link link : List.copyOf(links.values())) {
+      if (!link.peer.equals(peers.get(link.broker))) {
+        links.remove(link.broker);
+        dead.remove(link.broker);
+        if (link.connection != null) {
+          link.connection.close("the broker has registered again");
         }
       }
-    } catch (IOException e) {
-      refusedOrLost(link, channel);
     }
+    peers.forEach(
+        (broker, peer) -> {
+          Link link = new Link(broker, peer);
+          if (links.putIfAbsent(broker, link) == null) {
+            connect(link);
+          }
+        });
   }
 
-  /** A second connection shows whether the process has ended, or only the first connection. */
-  private void lost(Link link, SocketChannel channel) {
-    close(channel);
-    if (link != null) {
-      link.channel = null;
-      link.retryAt = 0;
+  private void connect(Link link) {
+    if (links.get(link.broker) != link) {
+      return;
     }
-  }
-
-  private void refusedOrLost(Link link, SocketChannel channel) {
-    boolean wasOpen = channel.isConnected();
-    lost(link, channel);
-    if (link != null && !wasOpen) {
-      link.retryAt = System.nanoTime() / 1_000_000 + RETRY_MILLIS;
-      if (link.wasConnected && !link.reported) {
-        link.reported = true;
-        dead.add(link.broker);
-        died.accept(link.broker, link.peer.incarnation());
-      }
-    }
-  }
-
-  private void keepUp() throws IOException {
-    Map<Integer, Peer> peers = wanted.get();
-    links
-        .values()
-        .removeIf(
-            link -> {
-              boolean gone = !link.peer.equals(peers.get(link.broker));
-              if (gone) {
-                dead.remove(link.broker);
-              }
-              if (gone && link.channel != null) {
-                close(link.channel);
-              }
-              return gone;
-            });
-    for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-      Link link = links.computeIfAbsent(peer.getKey(), broker -> new Link(broker, peer.getValue()));
-      if (link.channel == null && System.nanoTime() / 1_000_000 >= link.retryAt) {
-        connect(link);
-      }
-    }
-  }
-
-  private void connect(Link link) throws IOException {
-    SocketChannel channel = SocketChannel.open();
-    channel.configureBlocking(false);
-    link.channel = channel;
     try {
-      boolean connected = channel.connect(link.peer.address());
-      link.wasConnected |= connected;
-      channel.register(selector, connected ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, link);
+      link.connection =
+          connections.connect(
+              new Connections.Target(Port.LIVENESS, link.peer.address(), ""),
+              opened -> {
+                opened.keepIdle();
+                link.pauseNanos = 0;
+              });
+      link.connection.closed().thenRun(() -> lost(link));
     } catch (IOException e) {
-      refusedOrLost(link, channel);
+      // This process has no socket left, which says nothing about the other one.
+      connections.schedule(RETRY_NANOS, () -> connect(link));
     }
   }
 
-  private static void close(SelectableChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.debug("closing a liveness connection: {}", e.toString());
+  /**
+   * The next connection shows whether the process has ended, or only this connection. The first
+   * retries are quick, because an ending process may close its port last.
+   */
+  private void lost(Link link) {
+    link.wasConnected |= link.connection.wasConnected();
+    if (link.wasConnected && link.connection.wasRefused() && dead.add(link.broker)) {
+      died.accept(link.broker, link.peer.incarnation());
     }
-  }
-
-  private void closeAll() {
-    selector.keys().forEach(key -> close(key.channel()));
-    try {
-      selector.close();
-    } catch (IOException e) {
-      LOG.debug("closing the liveness selector: {}", e.toString());
-    }
-  }
-
-  /** The thread owns the connections. It closes them and ends. */
-  @Override
-  public void close() {
-    closed = true;
-    selector.wakeup();
+    connections.schedule(link.pauseNanos, () -> connect(link));
+    link.pauseNanos = Math.min(RETRY_NANOS, 2 * link.pauseNanos + FIRST_RETRY_NANOS);
   }
 }

@@ -1,11 +1,11 @@
 package io.tidemark.cluster;
 
 import akka.actor.typed.ActorRef;
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PeerLocator;
+import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.util.function.Supplier;
@@ -15,10 +15,10 @@ import java.util.function.Supplier;
  * would have to ask the shard coordinator first, and that may be on the node which was cut off.
  */
 final class PeerLookup implements PeerLocator {
-  private final ClusterNodes nodes;
+  private final BrokerActors nodes;
   private final Supplier<MetadataImage> image;
 
-  PeerLookup(ClusterNodes nodes, Supplier<MetadataImage> image) {
+  PeerLookup(BrokerActors nodes, Supplier<MetadataImage> image) {
     this.nodes = nodes;
     this.image = image;
   }

@@ -12,10 +12,11 @@ import akka.actor.typed.Props;
 import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
 import com.typesafe.config.Config;
+import io.tidemark.broker.AclAuthorizer;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.BrokerNode;
-import io.tidemark.broker.ClientPort;
 import io.tidemark.broker.LocalBroker;
+import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
@@ -33,9 +34,11 @@ import io.tidemark.replica.LogAccess;
 import io.tidemark.replica.PartitionReplica;
 import io.tidemark.replica.TailCache;
 import io.tidemark.replica.Throttle;
-import io.tidemark.request.Authorizer;
 import io.tidemark.request.RequestCount;
 import io.tidemark.request.RequestGate;
+import io.tidemark.security.Quotas;
+import io.tidemark.security.SecuritySettings;
+import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
@@ -45,8 +48,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -96,10 +97,8 @@ public final class Tidemark implements Extension {
   private final String address;
   private final Liveness liveness;
 
-  /** For Kafka's clients; null while that is off. */
-  private final ClientPort clientPort;
+  private final ClientPorts clientPorts;
 
-  private final ClusterNodes nodes;
   private final ActorRef<TidemarkNode.Command> node;
   private final TidemarkClient client;
 
@@ -113,12 +112,12 @@ public final class Tidemark implements Extension {
 
   private final UUID incarnation;
   private final LocalReplicas running = new LocalReplicas();
-  private final RequestGate gate = new RequestGate(Authorizer.ALL, this::topicOf);
+  private final RequestGate gate;
   private final BrokerApi broker;
   private final List<NodeObserver> observers = new ArrayList<>();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
   private final Failovers failovers = new Failovers();
-  private boolean startAccepted;
+  private final CompletableFuture<Void> registered = new CompletableFuture<>();
 
   /**
    * Returns the system's node, and starts it at the first call. When the start fails, the actor
@@ -140,6 +139,9 @@ public final class Tidemark implements Extension {
     TidemarkClient.checkSettings(config);
     TidemarkSettings settings = TidemarkSettings.from(config);
     DataChannels.checkSettings(config);
+    Connections.checkSettings(config);
+    new Quotas(config);
+    SecuritySettings.from(config).checkExposure(config);
     try {
       Storage.checkSettings(config);
     } catch (StorageException e) {
@@ -152,6 +154,9 @@ public final class Tidemark implements Extension {
     this.system = system;
     this.settings = checkSettings(system.settings().config());
     settings.warnings().forEach(LOG::warn);
+    SecuritySettings security = SecuritySettings.from(system.settings().config());
+    security.checkExposure(system.settings().config()).forEach(LOG::warn);
+    this.gate = new RequestGate(new AclAuthorizer(security, () -> image), this::topicOf);
     this.storage = Storage.get(system);
     List<PartitionId> lost = LostReplicas.in(storage, settings.brokerId());
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
@@ -159,16 +164,16 @@ public final class Tidemark implements Extension {
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
     Address self = unique.address();
     this.address = BrokerAllocation.hostPort(self);
-    this.liveness = startLiveness(DataChannels.bindHost(system.settings().config(), self));
-    DataChannels.get(system).listen();
-    this.clientPort = openClientPort();
-    this.nodes = new ClusterNodes(system, List.of(address));
+    this.liveness = new Liveness(Connections.get(system), this::peerDied);
+    DataChannels.get(system).listen(new PeerRequests(running::find, () -> image));
+    this.clientPorts = new ClientPorts(system);
+
     this.node =
         system.systemActorOf(
             TidemarkNode.create(BrokerNode.create(brokerSetup(lost)), this::controller),
             "tidemark",
             Props.empty());
-    this.client = new TidemarkClient(system, nodes);
+    this.client = new TidemarkClient(system, new ClusterNodes(system, List.of(address)));
     this.broker =
         new LocalBroker(
             system,
@@ -176,15 +181,16 @@ public final class Tidemark implements Extension {
             running,
             () -> image,
             gate);
-    if (clientPort != null) {
-      clientPort.serve(settings.brokerId(), broker);
-    }
+    // Until it has registered, this node may have no ACLs, or old ones.
+    clientPorts.serve(
+        settings.brokerId(),
+        broker,
+        security.authorization() ? registered : CompletableFuture.completedFuture(null));
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),
             "tidemark-leave",
             () -> new Departure(system, node, settings.brokerId()).run(this::isLastOfVoters));
-    system.classicSystem().registerOnTermination(liveness::close);
   }
 
   /** Producers, readers and topics. */
@@ -275,27 +281,14 @@ public final class Tidemark implements Extension {
     return refusal;
   }
 
-  /** From the module {@code kafka-protocol}, if the application has it. */
-  private ClientPort openClientPort() {
-    Optional<ClientPort> port =
-        ServiceLoader.load(ClientPort.Provider.class, Tidemark.class.getClassLoader()).stream()
-            .flatMap(it -> it.get().open(system.settings().config()).stream())
-            .findFirst();
-    port.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
-    return port.orElse(null);
+  /** The {@code host:port} for {@link TidemarkClient#connect}. */
+  public String clientAddress() {
+    return system.address().getHost().orElseThrow() + ":" + clientPorts.port();
   }
 
-  private Liveness startLiveness(String host) {
-    try {
-      return new Liveness(
-          host,
-          (broker, ended) -> {
-            tellNode(new TidemarkNode.PeerDied(broker, ended));
-            tellObservers(observer -> observer.processEnded(ended));
-          });
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot listen for liveness connections on " + host, e);
-    }
+  private void peerDied(int brokerId, UUID ended) {
+    tellNode(new TidemarkNode.PeerDied(brokerId, ended));
+    tellObservers(observer -> observer.processEnded(ended));
   }
 
   /**
@@ -334,8 +327,8 @@ public final class Tidemark implements Extension {
             settings.maxMessageBytes(),
             storage.replicasAreComplete(),
             lost,
-            clientPort == null ? "" : clientPort.address(),
-            0);
+            clientPorts.kafkaAddress(),
+            clientPorts.port());
     return new BrokerNode.Setup(
         registration,
         this::tellReplica,
@@ -382,7 +375,7 @@ public final class Tidemark implements Extension {
             settings.replication(),
             Throttle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors()),
             place(settings.journal()),
-            new PeerLookup(nodes, () -> image),
+            new PeerLookup(new BrokerActors(system), () -> image),
             running,
             broker,
             partition -> image.nameOf(partition),
@@ -435,17 +428,17 @@ public final class Tidemark implements Extension {
       image = newer;
       observers.forEach(observer -> observer.metadataChanged(newer));
     }
-    if (!startAccepted && isRegistered(newer)) {
+    if (!registered.isDone() && isRegistered(newer)) {
       acceptStart(newer.clusterId());
     }
     Map<Integer, Liveness.Peer> peers = new HashMap<>();
     for (Broker broker : newer.brokers().values()) {
       if (broker.id() != settings.brokerId() && broker.livenessPort() > 0) {
-        String host = broker.address().substring(0, broker.address().lastIndexOf(':'));
+
         peers.put(
             broker.id(),
             new Liveness.Peer(
-                broker.incarnation(), new InetSocketAddress(host, broker.livenessPort())));
+                broker.incarnation(), new InetSocketAddress(broker.host(), broker.livenessPort())));
       }
     }
     liveness.watch(peers);
@@ -456,7 +449,7 @@ public final class Tidemark implements Extension {
    * of the cluster's id.
    */
   private void acceptStart(UUID clusterId) {
-    startAccepted = true;
+    registered.complete(null);
     try {
       storage.directory().acceptStart();
       storage.directory().recordCluster(clusterId);

@@ -6,7 +6,6 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.Consumer.DrainingControl;
 import io.tidemark.client.TidemarkClient;
 import java.util.List;
@@ -37,8 +36,7 @@ final class EmbeddingSnippets {
 
   static TidemarkClient beside(ActorSystem<Void> system) {
     TidemarkClient tidemark =
-        new TidemarkClient(
-            system, new ClusterNodes(system, List.of("10.0.0.1:25520", "10.0.0.2:25520")));
+        TidemarkClient.connect(system, List.of("10.0.0.1:25530", "10.0.0.2:25530"));
     return tidemark;
   }
 

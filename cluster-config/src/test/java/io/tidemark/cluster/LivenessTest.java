@@ -3,6 +3,9 @@ package io.tidemark.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.channel.Connections;
 import io.tidemark.cluster.Liveness.Peer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,17 +27,25 @@ class LivenessTest {
   private record Death(int broker, UUID incarnation) {}
 
   private final BlockingQueue<Death> deaths = new LinkedBlockingQueue<>();
+  private final ActorTestKit kit = startSystem();
   private Liveness watcher;
+
+  private static ActorTestKit startSystem() {
+    return ActorTestKit.create(
+        ConfigFactory.parseString("akka.remote.artery.bind.hostname = " + HOST));
+  }
 
   @BeforeEach
   void start() throws IOException {
     watcher =
-        new Liveness(HOST, (broker, incarnation) -> deaths.add(new Death(broker, incarnation)));
+        new Liveness(
+            Connections.get(kit.system()),
+            (broker, incarnation) -> deaths.add(new Death(broker, incarnation)));
   }
 
   @AfterEach
   void stop() {
-    watcher.close();
+    kit.shutdownTestKit();
   }
 
   @Test
@@ -54,7 +65,8 @@ class LivenessTest {
   void two_nodes_watch_each_other_and_the_one_that_stays_hears_of_the_others_end()
       throws Exception {
     UUID incarnation = UUID.randomUUID();
-    Liveness peer = new Liveness(HOST, (broker, id) -> {});
+    ActorTestKit other = startSystem();
+    Liveness peer = new Liveness(Connections.get(other.system()), (broker, id) -> {});
     peer.watch(Map.of(1, peerAt(UUID.randomUUID(), watcher.port())));
     try (ServerSocket probe = listen(0)) {
       watcher.watch(
@@ -64,7 +76,7 @@ class LivenessTest {
       probe.accept().close();
     }
 
-    peer.close();
+    other.shutdownTestKit();
 
     assertEquals(new Death(2, incarnation), deathOf(2));
   }

@@ -8,10 +8,10 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
+import io.tidemark.wire.BrokerActors;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,8 +33,9 @@ final class LocalCluster implements AutoCloseable {
 
   private final Path dir;
   private final Config settings;
+  private final List<Integer> ports = FreePorts.find(2 * IDS.size());
   private final List<String> addresses =
-      FreePorts.find(IDS.size()).stream().map(port -> "127.0.0.1:" + port).toList();
+      IDS.stream().map(id -> "127.0.0.1:" + ports.get(id - 1)).toList();
   private final Map<Integer, ActorSystem<Void>> nodes = new ConcurrentHashMap<>();
   private final ActorSystem<Void> clientSystem;
   private final TidemarkClient client;
@@ -61,7 +62,9 @@ final class LocalCluster implements AutoCloseable {
     this.dir = dir;
     this.settings = ConfigFactory.parseMap(settings);
     this.clientSystem = ActorSystem.create(Behaviors.empty(), NAME, config("tidemark-client.conf"));
-    this.client = new TidemarkClient(clientSystem, new ClusterNodes(clientSystem, addresses));
+    this.client =
+        TidemarkClient.connect(
+            clientSystem, IDS.stream().map(id -> "127.0.0.1:" + clientPortOf(id)).toList());
     this.probe = TestProbe.create(clientSystem);
     started.forEach(this::start);
   }
@@ -80,6 +83,8 @@ final class LocalCluster implements AutoCloseable {
                 Integer.valueOf(addressOf(id).substring(addressOf(id).indexOf(':') + 1)),
                 "akka.coordinated-shutdown.run-by-actor-system-terminate",
                 "off",
+                "tidemark.ports.client",
+                clientPortOf(id),
                 "tidemark.broker.id",
                 id,
                 "tidemark.broker.rack",
@@ -145,13 +150,17 @@ final class LocalCluster implements AutoCloseable {
     }
   }
 
+  private int clientPortOf(int id) {
+    return ports.get(IDS.size() + id - 1);
+  }
+
   String addressOf(int id) {
     return addresses.get(id - 1);
   }
 
   /** The way to its brokers. */
-  ClusterNodes nodes() {
-    return new ClusterNodes(clientSystem, addresses);
+  BrokerActors nodes() {
+    return new BrokerActors(clientSystem);
   }
 
   TidemarkClient client() {

@@ -8,14 +8,13 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
-import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -63,8 +62,7 @@ class PeerLookupTest {
         MetadataImage.EMPTY.apply(
             0,
             new BrokerRegistered(7, UUID.randomUUID(), UUID.randomUUID(), address, 0, "", 1 << 20));
-    PeerLookup lookup =
-        new PeerLookup(new ClusterNodes(own.system(), List.of("127.0.0.1:1")), () -> image);
+    PeerLookup lookup = new PeerLookup(new BrokerActors(own.system()), () -> image);
 
     lookup.locate(partition, 8, answers.getRef());
     lookup.locate(partition, 7, answers.getRef());

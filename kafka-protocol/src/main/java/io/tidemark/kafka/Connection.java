@@ -1,5 +1,7 @@
 package io.tidemark.kafka;
 
+import io.tidemark.security.ConnectionLimits;
+import io.tidemark.security.Quota;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,7 +15,11 @@ final class Connection {
   private final InetAddress client;
   private final ConnectionLoop loop;
   private final Deque<Exchange> exchanges = new ArrayDeque<>();
+  private final long acceptedAt = System.nanoTime();
   private boolean writing;
+
+  /** Null until the client has authenticated. */
+  private Quota quota;
 
   Connection(String id, InetAddress client, ConnectionLoop loop) {
     this.id = id;
@@ -36,6 +42,18 @@ final class Connection {
     Exchange exchange = new Exchange(() -> loop.answered(this), release);
     exchanges.add(exchange);
     return exchange;
+  }
+
+  boolean isGreetingOverdue(long now) {
+    return now - acceptedAt > ConnectionLimits.GREETING_NANOS;
+  }
+
+  void authenticated(Quota ofPrincipal) {
+    quota = ofPrincipal;
+  }
+
+  Quota quota() {
+    return quota;
   }
 
   boolean isFull() {

@@ -1,22 +1,29 @@
 package io.tidemark.kafka;
 
+import io.tidemark.common.Acl;
+import io.tidemark.security.ConnectionLimits;
+import io.tidemark.security.Quotas;
+import io.tidemark.security.RareLog;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.memory.SimpleMemoryPool;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.network.ChannelState;
 import org.apache.kafka.common.network.KafkaChannel;
 import org.apache.kafka.common.network.NetworkReceive;
 import org.apache.kafka.common.network.NetworkSend;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.common.utils.internals.LogContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,16 +43,24 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long POLL_MS = 1_000;
 
+  /** While connections wait for the end of their greeting, or for their quota. */
+  private static final long SHORT_POLL_MS = 10;
+
+  /** Connections that wait to be served. */
+  static final int BACKLOG = 1_024;
+
   private final RequestRouter router;
-  private final int maxConnections;
+  private final ConnectionLimits<Connection> limits;
+  private final Quotas quotas;
+  private final RareLog faults = new RareLog(LOG);
   private final SimpleMemoryPool memory;
   private final Selector selector;
   private final Map<String, Connection> connections = new HashMap<>();
-  private final Queue<SocketChannel> accepted = new ConcurrentLinkedQueue<>();
+  private final Queue<SocketChannel> accepted = new LinkedBlockingQueue<>(BACKLOG);
   private final Queue<Connection> answered = new ConcurrentLinkedQueue<>();
 
-  /** Those in {@link #accepted}, too. */
-  private final AtomicInteger count = new AtomicInteger();
+  private final Set<Connection> greeting = new HashSet<>();
+  private final Set<Connection> throttled = new HashSet<>();
 
   private long lastId;
   private volatile boolean closed;
@@ -53,9 +68,14 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   /**
    * @param channels makes the connections safe
    */
-  ConnectionLoop(RequestRouter router, ChannelBuilder channels, int maxConnections) {
+  ConnectionLoop(
+      RequestRouter router,
+      ChannelBuilder channels,
+      ConnectionLimits.Maximum maximum,
+      Quotas quotas) {
     this.router = router;
-    this.maxConnections = maxConnections;
+    this.limits = new ConnectionLimits<>(maximum);
+    this.quotas = quotas;
     Metrics metrics = new Metrics();
     this.memory =
         new SimpleMemoryPool(MAX_MEMORY_BYTES, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
@@ -71,16 +91,14 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
             false,
             channels,
             memory,
-            new LogContext());
+            new SilentLogs());
   }
 
   /** False when there are too many connections already. */
   boolean offer(SocketChannel socket) {
-    if (closed || count.incrementAndGet() > maxConnections) {
-      count.decrementAndGet();
+    if (closed || !accepted.offer(socket)) {
       return false;
     }
-    accepted.add(socket);
     selector.wakeup();
     return true;
   }
@@ -95,18 +113,22 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   public void run() {
     while (!closed) {
       try {
-        for (SocketChannel socket = accepted.poll(); socket != null; socket = accepted.poll()) {
-          register(socket);
+        // One for each poll, so that a flood of connections leaves time for the others.
+        if (!accepted.isEmpty()) {
+          register(accepted.remove());
+          selector.wakeup();
         }
         for (Connection it = answered.poll(); it != null; it = answered.poll()) {
           write(it);
         }
-        selector.poll(POLL_MS);
-        selector.disconnected().keySet().forEach(this::forget);
+        List.copyOf(greeting).forEach(this::checkGreeting);
+        List.copyOf(throttled).forEach(this::muteOrUnmute);
+        selector.poll(greeting.isEmpty() && throttled.isEmpty() ? POLL_MS : SHORT_POLL_MS);
+        selector.disconnected().forEach(this::disconnected);
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
       } catch (IOException | RuntimeException e) {
-        LOG.error("The port for Kafka's clients has a fault; it goes on", e);
+        faults.warn(() -> "The port for Kafka's clients has a fault; it goes on: " + e);
       }
     }
     selector.close();
@@ -119,11 +141,66 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
       socket.socket().setTcpNoDelay(true);
       socket.socket().setKeepAlive(true);
       selector.register(id, socket);
-      connections.put(id, new Connection(id, socket.socket().getInetAddress(), this));
     } catch (IOException | RuntimeException e) {
-      count.decrementAndGet();
       LOG.debug("A Kafka client was gone before it was served", e);
+      return;
     }
+    Connection connection = new Connection(id, socket.socket().getInetAddress(), this);
+    connections.put(id, connection);
+    greeting.add(connection);
+    limits
+        .add(connection, connection.client())
+        .ifPresent(it -> fail(it, "too many connections; see tidemark.kafka.max-connections"));
+  }
+
+  private void checkGreeting(Connection connection) {
+    KafkaChannel channel = channelOf(connection);
+    if (channel != null && channel.ready()) {
+      authenticated(connection);
+    } else if (connection.isGreetingOverdue(System.nanoTime())) {
+      fail(connection, "it did not authenticate within 3 s");
+    }
+  }
+
+  private void authenticated(Connection connection) {
+    if (greeting.remove(connection)) {
+      connection.authenticated(quotas.of(Acl.USER + channelOf(connection).principal().getName()));
+      muteOrUnmute(connection);
+    }
+  }
+
+  /** Reads no request while too many are unanswered, or the principal is above its quota. */
+  private void muteOrUnmute(Connection connection) {
+    throttled.remove(connection);
+    if (channelOf(connection) == null) {
+      return;
+    }
+    if (connection.quota().waitNanos(System.nanoTime()) > 0) {
+      throttled.add(connection);
+    }
+    if (connection.isFull() || throttled.contains(connection)) {
+      selector.mute(connection.id());
+    } else {
+      selector.unmute(connection.id());
+    }
+  }
+
+  private void disconnected(String id, ChannelState state) {
+    if (state.exception() != null) {
+      faults.warn(
+          () ->
+              "A Kafka client at %s failed to authenticate: %s"
+                  .formatted(state.remoteAddress(), state.exception()));
+    }
+    forget(id);
+  }
+
+  private void fail(Connection connection, String reason) {
+    faults.warn(
+        () ->
+            "Closing the connection of a Kafka client at %s: %s"
+                .formatted(connection.client(), reason));
+    close(connection);
   }
 
   private void received(NetworkReceive receive) {
@@ -133,15 +210,15 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
       return;
     }
     Exchange exchange = connection.begin(() -> release(receive));
-    if (connection.isFull()) {
-      selector.mute(connection.id());
-    }
+    authenticated(connection);
+    // Only now, so that silent connections can be replaced on a port without a login, too.
+    limits.authenticated(connection);
+    connection.quota().received(receive.size(), System.nanoTime());
+    muteOrUnmute(connection);
     try {
       router.handle(receive.payload(), channelOf(connection), connection.client(), exchange);
     } catch (RuntimeException e) {
-      LOG.info(
-          "Closing the connection of a Kafka client at {}: {}", connection.client(), e.toString());
-      close(connection);
+      fail(connection, e.toString());
     }
   }
 
@@ -178,11 +255,10 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
     }
     if (next != null) {
       connection.writing(true);
+      connection.quota().sent(next.answer().size(), System.nanoTime());
       selector.send(new NetworkSend(connection.id(), next.answer()));
     }
-    if (!connection.isFull()) {
-      selector.unmute(connection.id());
-    }
+    muteOrUnmute(connection);
   }
 
   private void written(String id) {
@@ -201,7 +277,9 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   private void forget(String id) {
     Connection connection = connections.remove(id);
     if (connection != null) {
-      count.decrementAndGet();
+      limits.remove(connection);
+      greeting.remove(connection);
+      throttled.remove(connection);
       connection.end();
     }
   }

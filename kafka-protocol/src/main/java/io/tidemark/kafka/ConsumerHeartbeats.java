@@ -55,7 +55,9 @@ final class ConsumerHeartbeats {
     ConsumerGroupHeartbeatRequestData data = request.data();
     Consumer<ConsumerGroupHeartbeatResponseData> reply =
         response -> answer.accept(new ConsumerGroupHeartbeatResponse(response));
-    if (data.subscribedTopicRegex() != null && !data.subscribedTopicRegex().isEmpty()) {
+    if (!groups.mayRead(caller, data.groupId())) {
+      reply.accept(failed(Errors.GROUP_AUTHORIZATION_FAILED, null));
+    } else if (data.subscribedTopicRegex() != null && !data.subscribedTopicRegex().isEmpty()) {
       reply.accept(
           failed(
               Errors.INVALID_REQUEST,

@@ -1,11 +1,13 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.group.GroupRequests;
+import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.PartitionId;
@@ -50,6 +52,10 @@ final class CoordinatorRequests {
   }
 
   private Coordinator find(String groupId, Caller caller) {
+    if (!broker.allows(caller, Access.group(Operation.DESCRIBE, groupId))) {
+      return failed(
+          Errors.GROUP_AUTHORIZATION_FAILED, "this client is not authorized for the group");
+    }
     MetadataImage image = broker.image();
     Topic topic = image.topicsByName().get(CreateGroupsTopic.NAME);
     if (topic == null) {

@@ -1,7 +1,9 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.Access;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.request.Caller;
@@ -42,5 +44,10 @@ final class GroupCalls {
 
   void after(Duration pause, Runnable action) {
     broker.await(Map.of(), pause, nothing -> action.run());
+  }
+
+  /** Ask it before a change of {@link Members} that the coordinator has not agreed to. */
+  boolean mayRead(Caller caller, String groupId) {
+    return broker.allows(caller, Access.group(Operation.READ, groupId));
   }
 }

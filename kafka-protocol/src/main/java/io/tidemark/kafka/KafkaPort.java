@@ -2,6 +2,8 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.ClientPort;
+import io.tidemark.security.Quotas;
+import io.tidemark.security.RareLog;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ClosedChannelException;
@@ -19,6 +21,7 @@ final class KafkaPort implements ClientPort {
   /** After a failure, which is often one that lasts: no file handles are left. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  private final RareLog faults = new RareLog(LOG);
   private final KafkaSettings settings;
   private final ServerSocketChannel server;
   private volatile ConnectionLoop connections;
@@ -36,7 +39,7 @@ final class KafkaPort implements ClientPort {
       ServerSocketChannel server = ServerSocketChannel.open();
       try {
         server.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-        server.bind(settings.bindAddress());
+        server.bind(settings.bindAddress(), ConnectionLoop.BACKLOG);
       } catch (IOException e) {
         server.close();
         throw e;
@@ -56,14 +59,19 @@ final class KafkaPort implements ClientPort {
   }
 
   @Override
-  public void serve(int brokerId, BrokerApi broker) {
+  public Runnable prepare(int brokerId, BrokerApi broker, Quotas quotas) {
     RequestRouter router = new RequestRouter(brokerId, broker, settings);
     connections =
         new ConnectionLoop(
-            router, settings.security().channels(router::versions), settings.maxConnections());
+            router,
+            settings.security().channels(router::versions),
+            settings.maxConnections(),
+            quotas);
     start("tidemark-kafka-network", connections);
-    start("tidemark-kafka-accept", this::accept);
-    LOG.info("Kafka's clients can connect to {}", settings.advertisedAddress());
+    return () -> {
+      start("tidemark-kafka-accept", this::accept);
+      LOG.info("Kafka's clients can connect to {}", settings.advertisedAddress());
+    };
   }
 
   private static void start(String name, Runnable task) {
@@ -82,7 +90,7 @@ final class KafkaPort implements ClientPort {
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException e) {
-        LOG.warn("Cannot accept a connection of a Kafka client; trying again", e);
+        faults.warn(() -> "Cannot accept a connection of a Kafka client; trying again: " + e);
         LockSupport.parkNanos(PAUSE_NANOS);
       }
     }

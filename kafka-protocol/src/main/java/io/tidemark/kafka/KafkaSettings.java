@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import com.typesafe.config.Config;
+import io.tidemark.security.ConnectionLimits;
 import io.tidemark.settings.SettingsReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,7 +18,7 @@ import java.util.regex.Pattern;
  * @param host the address to listen on
  * @param advertisedHost by which clients reach this node
  * @param autoCreateTopics whether a topic that a client asks for is created
- * @param maxConnections further ones are closed immediately
+ * @param maxConnections in all and per address
  * @param security who may connect
  */
 record KafkaSettings(
@@ -25,7 +26,7 @@ record KafkaSettings(
     String host,
     String advertisedHost,
     boolean autoCreateTopics,
-    int maxConnections,
+    ConnectionLimits.Maximum maxConnections,
     Security security) {
   private static final String PATH = "tidemark.kafka.";
   private static final Pattern USER = Pattern.compile("([\\w-]+):(.+)");
@@ -43,7 +44,7 @@ record KafkaSettings(
             host,
             advertised.isEmpty() ? host : advertised,
             isOn(read, "auto-create-topics"),
-            read.number(PATH + "max-connections", 1, 100_000),
+            ConnectionLimits.Maximum.from(config, "tidemark.kafka"),
             security(read, config.getStringList(PATH + "users")));
     if (!settings.security.truststore().isEmpty() && settings.security.keystore().isEmpty()) {
       read.fail(PATH + "tls.keystore", "empty", "the node's own key, when there is a truststore");

@@ -252,7 +252,9 @@ final class MembershipRequests {
     for (int i = 0; i < leaving.size(); i++) {
       String memberId = Members.idOf(leaving.get(i).groupInstanceId(), leaving.get(i).memberId());
       MemberResponse response = left.get(i);
-      members.remove(groupId, memberId);
+      if (groups.mayRead(caller, groupId)) {
+        members.remove(groupId, memberId);
+      }
       groups.ask(
           caller,
           new Leave(groupId, memberId),

@@ -1,17 +1,20 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
+import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.request.Caller;
+import io.tidemark.security.RareLog;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -24,14 +27,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Which brokers and topics there are, and who leads which partition. */
 final class MetadataRequests {
-  private static final Logger LOG = LoggerFactory.getLogger(MetadataRequests.class);
+
   private static final int MAX_REPLICAS = 3;
 
+  private final RareLog faults = new RareLog(LoggerFactory.getLogger(MetadataRequests.class));
   private final int brokerId;
   private final BrokerApi broker;
   private final boolean createsTopics;
@@ -54,17 +57,38 @@ final class MetadataRequests {
     // Any broker passes on what is meant for the controller.
     response.setControllerId(brokerId);
     if (request.isAllTopics()) {
-      image.topicsByName().values().forEach(it -> response.topics().add(describe(it, image)));
+      image.topicsByName().values().stream()
+          .filter(it -> may(caller, Operation.DESCRIBE, it.name()))
+          .forEach(it -> response.topics().add(describe(it, image)));
     } else {
       boolean mayCreate = createsTopics && request.allowAutoTopicCreation();
       for (MetadataRequestTopic asked : request.data().topics()) {
         Topic topic = new Topics(image).find(asked.name(), asked.topicId());
-        response
-            .topics()
-            .add(topic == null ? missing(asked, mayCreate, caller, image) : describe(topic, image));
+        String name = topic == null ? asked.name() : topic.name();
+        if (name != null && !name.isEmpty() && !may(caller, Operation.DESCRIBE, name)) {
+          response.topics().add(denied(asked));
+        } else {
+          response
+              .topics()
+              .add(
+                  topic == null
+                      ? missing(asked, mayCreate, caller, image)
+                      : describe(topic, image));
+        }
       }
     }
     answer.accept(new MetadataResponse(response, request.version()));
+  }
+
+  private boolean may(Caller caller, Operation operation, String topic) {
+    return broker.allows(caller, Access.topic(operation, topic));
+  }
+
+  private static MetadataResponseTopic denied(MetadataRequestTopic asked) {
+    return new MetadataResponseTopic()
+        .setName(asked.name())
+        .setTopicId(asked.topicId())
+        .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
   }
 
   private static boolean isReachable(Broker broker) {
@@ -130,6 +154,9 @@ final class MetadataRequests {
     if (!mayCreate || asked.name().equals(CreateGroupsTopic.NAME)) {
       return topic.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     }
+    if (!may(caller, Operation.CREATE, asked.name())) {
+      return denied(asked);
+    }
     create(asked.name(), caller, image);
     return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
   }
@@ -143,7 +170,8 @@ final class MetadataRequests {
         created -> {
           if (created instanceof Failed failed
               && failed.error() != ErrorCode.TOPIC_ALREADY_EXISTS) {
-            LOG.warn("Cannot create the topic that a Kafka client asks for: {}", failed.message());
+            faults.warn(
+                () -> "Cannot create the topic that a Kafka client asks for: " + failed.message());
           }
         });
   }

@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.request.Caller;
+import io.tidemark.security.RareLog;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
@@ -21,6 +22,9 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
+import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
@@ -37,12 +41,11 @@ import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SyncGroupRequest;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads each request, and gives it to who answers that API. */
 final class RequestRouter {
-  private static final Logger LOG = LoggerFactory.getLogger(RequestRouter.class);
+
   private static final ListenerName LISTENER =
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
@@ -52,6 +55,7 @@ final class RequestRouter {
   }
 
   private final Map<ApiKeys, Handler<AbstractRequest>> handlers = new EnumMap<>(ApiKeys.class);
+  private final RareLog faults = new RareLog(LoggerFactory.getLogger(RequestRouter.class));
   private final ProduceRequests produces;
   private final ApiVersionCollection versions = new ApiVersionCollection();
 
@@ -77,6 +81,10 @@ final class RequestRouter {
         OffsetsForLeaderEpochRequest.class,
         new EpochRequests(broker)::answer);
     addGroups(broker);
+    AclRequests acls = new AclRequests(broker);
+    add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
+    add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
+    add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
     handlers.keySet().forEach(api -> versions.add(versionsOf(api)));
     if (!settings.security().users().isEmpty()) {
       // The connection itself answers them, before any request comes here.
@@ -147,7 +155,8 @@ final class RequestRouter {
           try {
             exchange.answer(context.buildResponseSend(response));
           } catch (RuntimeException e) {
-            LOG.error("A Kafka client cannot be told the answer: {}", header, e);
+            faults.warn(
+                () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, header));
             exchange.closeConnection();
           }
         };
@@ -158,7 +167,7 @@ final class RequestRouter {
         handler.handle(request, caller, answer);
       }
     } catch (RuntimeException e) {
-      LOG.error("A request of a Kafka client cannot be answered: {}", header, e);
+      faults.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
       exchange.closeConnection();
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import io.tidemark.security.ConnectionLimits;
 import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,6 @@ import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.common.utils.internals.LogContext;
 
 /**
  * Authentication and encryption of clients' connections.
@@ -76,7 +76,7 @@ record Security(
         credentials(),
         null,
         Time.SYSTEM,
-        new LogContext(),
+        new SilentLogs(),
         versions);
   }
 
@@ -95,6 +95,9 @@ record Security(
           listener.configPrefix() + BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG, "required");
     }
     if (!users.isEmpty()) {
+      config.put(
+          BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
+          ConnectionLimits.GREETING_BYTES);
       config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, mechanisms());
       for (String mechanism : mechanisms()) {
         String prefix =

@@ -6,6 +6,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
+import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
@@ -18,6 +19,8 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.request.Caller;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +101,22 @@ class ResponseVersionsTest {
     public void control(
         Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
       answer.accept(new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "another one is"));
+    }
+
+    @Override
+    public boolean allows(Caller caller, Access access) {
+      return true;
+    }
+
+    @Override
+    public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
+      answer.accept(TopicDescribed.notReady(topic));
+    }
+
+    @Override
+    public void describeReplica(
+        Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
+      answer.accept(Optional.empty());
     }
   }
 

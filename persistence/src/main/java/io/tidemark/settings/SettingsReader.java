@@ -22,6 +22,10 @@ public final class SettingsReader {
     return read(path, "a text", () -> config.getString(path));
   }
 
+  public boolean isOn(String path) {
+    return read(path, "on, off", () -> config.getBoolean(path));
+  }
+
   public List<String> texts(String path, String allowed) {
     List<String> values = read(path, allowed, () -> config.getStringList(path));
     return values.isEmpty() ? fail(path, "[]", allowed) : values;

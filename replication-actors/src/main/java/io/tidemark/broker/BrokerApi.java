@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.controller.MetadataImage;
+import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
@@ -9,6 +10,8 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.request.Caller;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -65,4 +68,27 @@ public interface BrokerApi {
    * @param answer receives exactly one answer, within 30 s
    */
   void control(Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer);
+
+  /**
+   * Returns whether a caller may do something. Ask before you show a client parts of {@link
+   * #image}.
+   */
+  boolean allows(Caller caller, Access access);
+
+  /**
+   * Describes a topic and the brokers, with the addresses of their actor systems.
+   *
+   * @param topic null for only the brokers
+   * @param answer receives exactly one answer
+   */
+  void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer);
+
+  /**
+   * Describes this broker's replica of a partition, and starts it if it does not run.
+   *
+   * @param answer receives exactly one answer; an empty one when the replica does not answer, or is
+   *     hidden from the caller
+   */
+  void describeReplica(
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer);
 }

@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import com.typesafe.config.Config;
+import io.tidemark.security.Quotas;
 import java.util.Optional;
 
 /** A node's port for clients that speak another protocol than Tidemark's. */
@@ -20,11 +21,12 @@ public interface ClientPort extends AutoCloseable {
   String address();
 
   /**
-   * From now on clients are answered.
+   * Prepares to answer clients, and returns the action that starts it.
    *
    * @param brokerId this node's
+   * @param quotas shared with the other ports for clients
    */
-  void serve(int brokerId, BrokerApi broker);
+  Runnable prepare(int brokerId, BrokerApi broker, Quotas quotas);
 
   /** Ends all connections. */
   @Override

@@ -2,8 +2,14 @@ package io.tidemark.broker;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.AskPattern;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.MetadataImage;
+import io.tidemark.controller.Topic;
+import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
@@ -16,12 +22,16 @@ import io.tidemark.replica.PartitionReplica.AwaitRecords;
 import io.tidemark.request.Caller;
 import io.tidemark.request.RequestGate;
 import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.DescribeReplica;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +39,8 @@ import org.slf4j.LoggerFactory;
 /** The API of this process's broker. It forwards each request to the responsible actor. */
 public final class LocalBroker implements BrokerApi {
   private static final Logger LOG = LoggerFactory.getLogger(LocalBroker.class);
+
+  private static final Duration DESCRIBE = Duration.ofSeconds(3);
 
   private final ActorSystem<?> system;
   private final Consumer<BrokerMessage> broker;
@@ -135,5 +147,55 @@ public final class LocalBroker implements BrokerApi {
         request,
         guarded(answer),
         counted -> broker.accept(new BrokerNode.Control(request, counted)));
+  }
+
+  @Override
+  public boolean allows(Caller caller, Access access) {
+    return gate.allows(caller, access);
+  }
+
+  @Override
+  public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
+    // Consumers find their group's coordinator by the leaders of the internal topic.
+    if (topic == null || topic.equals(CreateGroupsTopic.NAME) || mayDescribe(caller, topic)) {
+      this.<TopicDescribed>describe(
+          replyTo -> new DescribeTopic(topic, replyTo),
+          found -> answer.accept(found.orElseGet(() -> TopicDescribed.notReady(topic))));
+    } else {
+      answer.accept(TopicDescribed.failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, topic));
+    }
+  }
+
+  @Override
+  public void describeReplica(
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
+    Topic topic = image().topicsById().get(partition.topicId());
+    if (topic != null && mayDescribe(caller, topic.name())) {
+      describe(replyTo -> new DescribeReplica(partition, replyTo), answer);
+    } else {
+      answer.accept(Optional.empty());
+    }
+  }
+
+  private boolean mayDescribe(Caller caller, String topic) {
+    return allows(caller, Access.topic(Operation.DESCRIBE, topic));
+  }
+
+  /**
+   * The ask only provides the ref for the answer, because the broker's own ref is not known here.
+   */
+  private <A> void describe(
+      Function<ActorRef<A>, BrokerMessage> question, Consumer<Optional<A>> answer) {
+    AskPattern.<Object, A>ask(
+            system.ignoreRef(),
+            replyTo -> {
+              broker.accept(question.apply(replyTo));
+              return replyTo;
+            },
+            DESCRIBE,
+            system.scheduler())
+        .whenCompleteAsync(
+            (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)),
+            system.executionContext());
   }
 }

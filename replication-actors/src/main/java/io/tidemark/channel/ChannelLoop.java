@@ -1,185 +1,164 @@
 package io.tidemark.channel;
 
 import io.tidemark.dispatch.Trampoline;
+import io.tidemark.security.RareLog;
+import java.io.Closeable;
 import java.io.IOException;
-import java.net.InetSocketAddress;
+import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
+import java.util.Arrays;
 import java.util.Iterator;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ThreadFactory;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only thread that waits for a node's data connections and reads from them. It also runs the
- * actors that receive the messages, as long as they are fast, see {@link Trampoline}.
+ * A thread that waits for sockets and reads from them. It also runs the actors that receive the
+ * messages, as long as they are fast, see {@link Trampoline}.
  */
 final class ChannelLoop implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ChannelLoop.class);
-  private static final long TICK_MILLIS = 1_000;
+  private static final long TICK_NANOS = 1_000_000_000;
+  private static final long END_MILLIS = 3_000;
 
-  /**
-   * Maximum number of connections. A cluster has only a few, and each one has 512 KiB of buffers.
-   */
-  private static final int MAX_CONNECTIONS = 500;
+  /** A socket of a loop. The loop calls it on its thread. */
+  interface Selectable {
+    void ready(SelectionKey key, long now);
 
+    /** Called once a second. */
+    default void tick(long now) {}
+
+    void close(String reason);
+  }
+
+  private record Timer(long at, long number, Runnable task) implements Comparable<Timer> {
+    @Override
+    public int compareTo(Timer other) {
+      return Long.signum(at == other.at ? number - other.number : at - other.at);
+    }
+  }
+
+  private final RareLog errors = new RareLog(LoggerFactory.getLogger(ChannelLoop.class));
   private final Selector selector;
-  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-  private ServerSocketChannel server;
-  private Consumer<SocketChannel> accepted;
-  private long tickAt = System.nanoTime();
+  private final Thread thread;
+
+  /** Never empty, because it has the next tick. */
+  private final NavigableSet<Timer> timers = new ConcurrentSkipListSet<>();
+
+  private final AtomicLong timerNumbers = new AtomicLong();
   private volatile boolean closed;
 
   /**
    * @param threads the actor system's thread factory, so that fatal errors are handled according to
    *     its settings
    */
-  ChannelLoop(ThreadFactory threads) throws IOException {
+  ChannelLoop(ThreadFactory threads, String name) throws IOException {
     this.selector = Selector.open();
-    Thread thread = threads.newThread(this::run);
-    thread.setName("tidemark-data");
+    this.thread = threads.newThread(this::run);
+    schedule(TICK_NANOS, this::tick);
+    thread.setName(name);
     thread.setDaemon(true);
     thread.start();
   }
 
-  /**
-   * Listens on a free port.
-   *
-   * @param accepted receives new connections on this loop's thread
-   * @return the port
-   */
-  int listen(String host, Consumer<SocketChannel> accepted) throws IOException {
-    ServerSocketChannel socket = ServerSocketChannel.open();
-    try {
-      socket.bind(new InetSocketAddress(host, 0));
-      socket.configureBlocking(false);
-    } catch (IOException e) {
-      socket.close();
-      throw e;
+  /** Runs the task on this loop's thread, and returns an action that cancels it. */
+  Runnable schedule(long delayNanos, Runnable task) {
+    Timer timer = new Timer(System.nanoTime() + delayNanos, timerNumbers.incrementAndGet(), task);
+    timers.add(timer);
+    wakeUp();
+    return () -> timers.remove(timer);
+  }
+
+  /** Adds a socket that waits for no event yet. Any thread may call it. */
+  synchronized SelectionKey register(SelectableChannel socket, Selectable owner)
+      throws IOException {
+    if (closed) {
+      throw new IOException("the actor system is terminating");
     }
-    execute(
-        () -> {
-          server = socket;
-          this.accepted = accepted;
-          try {
-            socket.register(selector, SelectionKey.OP_ACCEPT);
-          } catch (IOException e) {
-            LOG.error(
-                "cannot accept data connections; Akka's transport carries the messages instead: {}",
-                e.toString());
-          }
-        });
-    return socket.socket().getLocalPort();
+    return socket.configureBlocking(false).register(selector, 0, owner);
   }
 
-  /** Runs the task on this loop's thread. */
-  void execute(Runnable task) {
-    tasks.add(task);
-    selector.wakeup();
-  }
-
-  /** Passes a connection's socket to this loop. Must be called on its thread. */
-  void register(Connection connection) {
-    try {
-      connection.register(selector, System.nanoTime());
-    } catch (IOException e) {
-      connection.close(e.toString());
+  /** Makes the thread see changed interests and closed sockets. */
+  void wakeUp() {
+    if (Thread.currentThread() != thread) {
+      selector.wakeup();
     }
   }
 
   private void run() {
     while (!closed) {
       try {
-        selector.select(TICK_MILLIS);
+        selector.select(1 + runTimers() / 1_000_000);
         Trampoline.run(this::readyAll);
-        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-          task.run();
-        }
-        tick();
       } catch (IOException | RuntimeException | Error e) {
         // Keep running, because this thread serves all connections.
-        LOG.error(
-            "error in the thread for data connections, which keeps running: {}", e.toString(), e);
+        errors.warn(
+            () ->
+                "Error in thread %s, which keeps running: %s at %s"
+                    .formatted(thread.getName(), e, Arrays.toString(e.getStackTrace())));
       }
     }
-    closeAll();
+    selector.keys().forEach(key -> ownerOf(key).close("the actor system is terminating"));
+    closeQuietly(selector);
+  }
+
+  /** Returns the time until the next one. */
+  private long runTimers() {
+    while (true) {
+      Timer next = timers.first();
+      long left = next.at() - System.nanoTime();
+      if (left > 0) {
+        return left;
+      }
+      if (timers.remove(next)) {
+        next.task().run();
+      }
+    }
   }
 
   private void readyAll() {
     for (Iterator<SelectionKey> keys = selector.selectedKeys().iterator(); keys.hasNext(); ) {
       SelectionKey key = keys.next();
       keys.remove();
-      ready(key);
-    }
-  }
-
-  private void ready(SelectionKey key) {
-    if (key.attachment() instanceof Connection connection) {
-      connection.ready(System.nanoTime());
-    } else {
-      accept();
-    }
-  }
-
-  private void accept() {
-    try {
-      SocketChannel socket = server.accept();
-      if (socket != null && selector.keys().size() > MAX_CONNECTIONS) {
-        socket.close();
-      } else if (socket != null) {
-        accepted.accept(socket);
-      }
-    } catch (IOException e) {
-      LOG.warn("cannot accept a data connection; the next one is tried: {}", e.toString());
+      ownerOf(key).ready(key, System.nanoTime());
     }
   }
 
   private void tick() {
+    schedule(TICK_NANOS, this::tick);
     long now = System.nanoTime();
-    if (now - tickAt < TICK_MILLIS * 1_000_000) {
-      return;
-    }
-    tickAt = now;
     for (SelectionKey key : selector.keys()) {
-      if (key.attachment() instanceof Connection connection) {
-        connection.keepAlive(now);
+      if (key.isValid()) {
+        ownerOf(key).tick(now);
       }
     }
   }
 
-  static void giveUp(SocketChannel socket) {
+  private static Selectable ownerOf(SelectionKey key) {
+    return (Selectable) key.attachment();
+  }
+
+  static void closeQuietly(Closeable socket) {
     try {
       socket.close();
     } catch (IOException e) {
-      LOG.debug("error while closing a data connection: {}", e.toString());
+      LoggerFactory.getLogger(ChannelLoop.class).debug("cannot close {}: {}", socket, e.toString());
     }
   }
 
-  private void closeAll() {
-    for (SelectionKey key : selector.keys()) {
-      if (key.attachment() instanceof Connection connection) {
-        connection.close("the actor system is terminating");
-      }
-    }
-    try {
-      if (server != null) {
-        server.close();
-      }
-      selector.close();
-    } catch (IOException e) {
-      LOG.debug("error while closing the data connections: {}", e.toString());
-    }
-  }
-
-  /** Ends the thread, which then closes its sockets. */
+  /** Waits until the sockets are closed, so that a new actor system can use the same ports. */
   @Override
   public void close() {
-    closed = true;
+    synchronized (this) {
+      closed = true;
+    }
     selector.wakeup();
+    try {
+      thread.join(END_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

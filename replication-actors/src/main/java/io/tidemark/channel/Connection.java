@@ -1,193 +1,303 @@
 package io.tidemark.channel;
 
-import akka.actor.typed.ActorRef;
-import akka.actor.typed.ActorRefResolver;
 import io.tidemark.channel.Frames.Frame;
-import io.tidemark.channel.Frames.Hello;
-import io.tidemark.wire.ReplicaMessage.Data;
-import io.tidemark.wire.WireMessages;
-import io.tidemark.wire.WireSerializer;
+import io.tidemark.security.ConnectionLimits;
 import java.io.IOException;
-import java.nio.BufferOverflowException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
 
 /**
- * One socket between two nodes, used in both directions. It is open after both sides have exchanged
- * greetings. Any thread can send; the selector's thread does everything else.
+ * One socket that carries frames in both directions. It begins with a greeting, within narrow
+ * limits, and then gets the handler of its port. Any thread can send or close; the thread of its
+ * loop does everything else.
  */
-final class Connection {
+public final class Connection implements ChannelLoop.Selectable {
   /** A connection is closed when the other side has sent nothing for this long, not even a ping. */
-  static final long SILENCE_NANOS = 10_000_000_000L;
+  private static final long SILENCE_NANOS = 10_000_000_000L;
 
-  private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
-  private static final ThreadLocal<ByteBuffer> HEAD =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES));
+  /** After so many reads, the other connections have their turn. */
+  private static final int MAX_READS = 4;
 
-  /** Receives the connection's events. */
-  interface Owner {
-    /** Returns whether the greeting is right, and the connection is open now. */
-    boolean greeted(Connection connection, Hello hello);
+  /** Receives the frames, on the loop's thread. An exception closes the connection. */
+  interface Handler {
+    void received(byte kind, ByteBuffer body);
 
-    void closed(Connection connection);
+    /** Called when the socket has connected, and after each read. */
+    default void progressed() {}
+
+    /** How long the next read must wait. */
+    default long waitNanos(long now) {
+      return 0;
+    }
+
+    /** Called once a second. */
+    default void tick(long now) {}
   }
 
   private final SocketChannel socket;
-  private final Owner owner;
-  private final int maxFrameBytes;
-  private final RefNumbers refs;
+  private final TlsSession tls;
+  private final Consumer<String> faults;
   private final Outbox outbox;
   private final Inbox inbox;
-  private final AtomicBoolean closed = new AtomicBoolean();
-  private final AtomicBoolean dropping = new AtomicBoolean();
-  private volatile SelectionKey key;
-  private boolean open;
-  private long heardAt;
+  private final CompletableFuture<String> closed = new CompletableFuture<>();
+  private volatile Handler handler;
+  private volatile ChannelLoop loop;
 
-  Connection(SocketChannel socket, ActorRefResolver resolver, int maxFrameBytes, Owner owner) {
+  /** The loop that serves it after the greeting; null until then. */
+  private volatile ChannelLoop servingLoop;
+
+  private SelectionKey key;
+  private Runnable cancelDeadline;
+  private volatile long heardAt;
+  private volatile boolean connected;
+  private volatile boolean refused;
+
+  /**
+   * @param tls null for none
+   * @param faults receives what the other side did wrong
+   */
+  Connection(SocketChannel socket, TlsSession tls, Consumer<String> faults) {
     this.socket = socket;
-    this.owner = owner;
-    this.maxFrameBytes = maxFrameBytes;
-    this.outbox = new Outbox(socket);
-    this.inbox = new Inbox(socket, maxFrameBytes);
-    this.refs = new RefNumbers(resolver, outbox::addAnyway);
+    this.tls = tls;
+    this.faults = faults;
+    this.outbox = new Outbox(socket, tls);
+    this.inbox =
+        new Inbox(
+            tls == null ? socket::read : plain -> tls.read(socket::read, plain),
+            ConnectionLimits.GREETING_BYTES);
   }
 
-  /** Must be called first, on the selector's thread. */
-  void register(Selector selector, long now) throws IOException {
-    socket.configureBlocking(false);
-    key = socket.register(selector, SelectionKey.OP_READ, this);
-    heardAt = now;
+  /** Must be called first. */
+  void join(ChannelLoop greeter) {
+    try {
+      moveTo(greeter);
+    } catch (IOException | CancelledKeyException e) {
+      failed(e);
+    }
   }
 
   /**
-   * Sends a message. It can be lost: if the connection ends before it arrives, or if the other side
-   * does not read its data.
+   * Starts the greeting, on the loop's thread.
    *
-   * @return false when the message must be sent another way
+   * @param target where to connect; null for an accepted socket
    */
-  boolean send(ActorRef<?> to, Data message) {
-    if (closed.get()) {
-      return false;
-    }
-    ByteBuffer head = HEAD.get().clear().position(Frames.LENGTH_BYTES);
+  void greet(Handler greeting, InetSocketAddress target) {
+    handler = greeting;
+    cancelDeadline =
+        loop.schedule(ConnectionLimits.GREETING_NANOS, () -> fail("no greeting within 3 s"));
+    closed.thenRun(cancelDeadline);
     try {
-      head.put(WireMessages.kindOf(message));
-      refs.put(head, to);
-      WireMessages.writeHead(message, head, refs);
-    } catch (BufferOverflowException e) {
-      return false;
+      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      interest(target == null ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, 0);
+      if (target != null && socket.connect(target)) {
+        connected();
+      }
+    } catch (IOException | RuntimeException e) {
+      failed(e);
     }
-    ByteBuffer tail = WireMessages.tailOf(message);
-    int length = head.position() - Frames.LENGTH_BYTES + tail.remaining();
-    if (length > maxFrameBytes) {
-      return false;
-    }
-    head.putInt(0, length).flip();
-    ByteBuffer own = ByteBuffer.allocate(head.remaining()).put(head).flip();
-    send(new Frame(own, tail));
-    if (refs.isFull()) {
-      close("it has used " + RefNumbers.MAX + " actor refs and is replaced by a new connection");
-    }
-    return true;
   }
 
-  void send(Frame frame) {
-    if (!outbox.add(frame)) {
-      if (dropping.compareAndSet(false, true)) {
-        LOG.warn("{} does not read its data; messages to it are dropped", this);
-      }
+  /** Ends the greeting. The connection moves to the other loop after the current read. */
+  void open(ChannelLoop serving, Handler next, int maxFrameBytes) {
+    cancelDeadline.run();
+    inbox.allow(maxFrameBytes);
+    handler = next;
+    servingLoop = serving;
+  }
+
+  /** Ends the greeting of a connection that only shows that the other side lives. */
+  public void keepIdle() {
+    open(
+        loop,
+        (kind, body) -> {
+          throw new IllegalArgumentException("this port accepts only pings");
+        },
+        1);
+  }
+
+  private synchronized void moveTo(ChannelLoop other) throws IOException {
+    int interests = 0;
+    if (key != null) {
+      interests = key.interestOps();
+      key.cancel();
+    }
+    loop = other;
+    key = other.register(socket, this);
+    interest(interests, 0);
+  }
+
+  private synchronized void interest(int added, int removed) {
+    try {
+      key.interestOps(key.interestOps() & ~removed | added);
+      loop.wakeUp();
+    } catch (CancelledKeyException e) {
+      // Another thread has closed the connection.
       return;
     }
-    dropping.set(false);
+  }
+
+  /** The frame is lost if the connection ends first, or if the other side does not read. */
+  void send(Frame frame) {
+    if (closed.isDone()) {
+      return;
+    }
+    if (!outbox.add(frame)) {
+      faults.accept("the other side does not read its data, so messages to it are dropped");
+      return;
+    }
     try {
       if (!outbox.flush()) {
-        writeLater();
+        interest(SelectionKey.OP_WRITE, 0);
       }
-    } catch (IOException | CancelledKeyException e) {
-      close(e.toString());
+    } catch (IOException e) {
+      failed(e);
     }
   }
 
-  private void writeLater() {
-    key.interestOpsOr(SelectionKey.OP_WRITE);
-    key.selector().wakeup();
+  /** Adds a small frame that must not be dropped. It is written with the next one. */
+  void sendWithNext(Frame frame) {
+    outbox.addAnyway(frame);
   }
 
-  /** Handles events of the socket, on the selector's thread. */
-  void ready(long now) {
+  @Override
+  public void ready(SelectionKey selected, long now) {
     try {
-      if (key.isWritable()) {
-        // Must happen before another thread may write, because that thread may need to register
-        // again.
-        key.interestOpsAnd(~SelectionKey.OP_WRITE);
+      if (selected.isConnectable() && socket.finishConnect()) {
+        connected();
+      }
+      if (selected.isWritable()) {
+        // Before another thread may write, because that thread may need this interest again.
+        interest(0, SelectionKey.OP_WRITE);
         if (!outbox.goOn()) {
-          key.interestOpsOr(SelectionKey.OP_WRITE);
+          interest(SelectionKey.OP_WRITE, 0);
         }
       }
-      if (key.isReadable()) {
-        heardAt = now;
-        inbox.read(this::receive);
+      if (selected.isReadable()) {
+        read(now);
       }
-    } catch (IOException | CancelledKeyException e) {
-      close(e.toString());
-    } catch (RuntimeException e) {
-      LOG.warn("closing {}, because it sent invalid data: {}", this, e.toString());
-      close("invalid data");
+    } catch (IOException | RuntimeException e) {
+      failed(e);
     }
+  }
+
+  private void connected() throws IOException {
+    connected = true;
+    interest(SelectionKey.OP_READ, SelectionKey.OP_CONNECT);
+    if (tls != null) {
+      tls.begin();
+    }
+    progressed();
+  }
+
+  private void read(long now) throws IOException {
+    boolean more = true;
+    for (int i = 0; more && i < MAX_READS; i++) {
+      long wait = Math.min(handler.waitNanos(now), SILENCE_NANOS);
+      heardAt = now + wait;
+      if (wait > 0) {
+        interest(0, SelectionKey.OP_READ);
+        loop.schedule(wait, () -> interest(SelectionKey.OP_READ, 0));
+        break;
+      }
+      more = inbox.read(this::receive);
+      progressed();
+    }
+    if (servingLoop != null && servingLoop != loop) {
+      moveTo(servingLoop);
+    }
+  }
+
+  private void progressed() {
+    if (tls != null && tls.hasOutput()) {
+      send(new Frame(Frames.NOTHING, Frames.NOTHING));
+    }
+    handler.progressed();
   }
 
   private void receive(ByteBuffer frame) {
     byte kind = frame.get();
-    if (!open) {
-      if (kind != Frames.HELLO) {
-        throw new IllegalArgumentException("the connection did not begin with a greeting");
-      }
-      open = owner.greeted(this, Frames.hello(frame));
-      if (!open) {
-        close("the greeting is for another node");
-      }
-    } else if (kind == Frames.REF) {
-      refs.heard(frame);
-    } else if (kind != Frames.PING) {
-      ActorRef<Object> to = refs.get(frame);
-      to.tell(WireMessages.read(kind, frame, refs));
+    boolean isPing = kind == Frames.PING && servingLoop != null && !frame.hasRemaining();
+    if (!isPing && !closed.isDone()) {
+      handler.received(kind, frame);
     }
-  }
-
-  /** Sends pings and checks for silence. Called periodically on the selector's thread. */
-  void keepAlive(long now) {
-    if (now - heardAt > SILENCE_NANOS) {
-      close("no data received for " + SILENCE_NANOS / 1_000_000_000 + " s");
-    } else if (open) {
-      send(Frames.ping());
-    }
-  }
-
-  void close(String reason) {
-    if (closed.compareAndSet(false, true)) {
-      LOG.debug("{} closed: {}", this, reason);
-      try {
-        socket.close();
-      } catch (IOException e) {
-        LOG.debug("error while closing {}: {}", this, e.toString());
-      }
-      owner.closed(this);
-    }
-  }
-
-  boolean isClosed() {
-    return closed.get();
   }
 
   @Override
-  public String toString() {
-    return "data connection " + socket.socket().getRemoteSocketAddress();
+  public void tick(long now) {
+    if (servingLoop == null) {
+      return;
+    }
+    if (now - heardAt > SILENCE_NANOS) {
+      close("no data received for " + SILENCE_NANOS / 1_000_000_000 + " s");
+    } else {
+      send(Frames.ping());
+      handler.tick(now);
+    }
+  }
+
+  private void failed(Exception e) {
+    refused |= e instanceof ConnectException;
+    boolean isLoss =
+        e instanceof CancelledKeyException
+            || e instanceof IOException && !(e instanceof SSLException);
+    if (isLoss) {
+      close(e.toString());
+    } else {
+      fail(e.toString());
+    }
+  }
+
+  /** Closes it because of a fault of the other side. */
+  void fail(String reason) {
+    if (!closed.isDone()) {
+      faults.accept("closed: " + reason);
+    }
+    close(reason);
+  }
+
+  @Override
+  public void close(String reason) {
+    ChannelLoop.closeQuietly(socket);
+    outbox.discard();
+    if (closed.complete(reason) && loop != null) {
+      loop.wakeUp();
+    }
+  }
+
+  /** Completes with the reason, on the thread that closes it. */
+  public CompletionStage<String> closed() {
+    return closed;
+  }
+
+  /** Returns whether the called machine accepted the socket, whatever became of the greeting. */
+  public boolean wasConnected() {
+    return connected;
+  }
+
+  /** Returns whether the called machine answered that no process listens on the port. */
+  public boolean wasRefused() {
+    return refused;
+  }
+
+  /** The memory of incomplete and unsent frames. */
+  long bufferedBytes() {
+    return closed.isDone() ? 0 : inbox.bufferedBytes() + outbox.bufferedBytes();
+  }
+
+  String host() {
+    return socket.socket().getInetAddress().getHostAddress();
+  }
+
+  TlsSession tls() {
+    return tls;
   }
 }

@@ -1,24 +1,21 @@
 package io.tidemark.channel;
 
 import akka.actor.Address;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
-import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigException;
-import io.tidemark.channel.Frames.Hello;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.settings.SettingsReader;
 import io.tidemark.wire.MessageSender;
+import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.Data;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
-import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -32,14 +29,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node with a broker listens. Another node connects when it has found a replica there, and
  * answers use the same connection. If there is no connection, the actor system's transport carries
- * the messages. If that transport is encrypted, no data connections are created, because they are
- * not. The same applies to a test transport that must see every message.
+ * the messages. A test transport that must see every message carries all of them.
+ *
+ * <p>A received request reaches only a replica, and its answer goes only to the node at the other
+ * end of the connection. A received reply reaches only an actor that has asked that node.
  */
 public final class DataChannels implements Extension, MessageSender {
   private static final Logger LOG = LoggerFactory.getLogger(DataChannels.class);
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
-  private static final int CONNECT_MILLIS = 3_000;
+
   private static final long RETRY_NANOS = 1_000_000_000;
 
   private static final class Id extends ExtensionId<DataChannels> {
@@ -51,20 +50,30 @@ public final class DataChannels implements Extension, MessageSender {
     }
   }
 
+  /** Decides which requests from other nodes are delivered. It must be fast. */
+  public interface Admission {
+    /**
+     * Returns whether {@code to} is this node's replica for the request, and that node may send it.
+     */
+    boolean admits(Address sender, ActorRef<?> to, ReplicaRequest<?> request);
+  }
+
   /** The port of a node, and the earliest time for the next attempt to connect. */
   private record Route(int port, AtomicLong retryAt) {}
 
   private final ActorRefResolver resolver;
   private final Executor blocking;
-  private final String bindHost;
+
   private final Address self;
   private final int maxFrameBytes;
 
   /** Null when data connections are disabled. */
-  private final ChannelLoop loop;
+  private final Connections connections;
 
-  private final Map<Address, Connection> open = new ConcurrentHashMap<>();
+  private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
   private final Map<Address, Route> routes = new ConcurrentHashMap<>();
+  private final Askers askers = new Askers();
+  private volatile Admission admission = (sender, to, request) -> false;
   private int port;
 
   /** Returns the instance of the actor system, and creates it at the first call. */
@@ -73,31 +82,27 @@ public final class DataChannels implements Extension, MessageSender {
   }
 
   private DataChannels(ActorSystem<?> system) {
-    ExtendedActorSystem classic = (ExtendedActorSystem) Adapter.toClassic(system);
+
     Config config = system.settings().config();
     this.resolver = ActorRefResolver.get(system);
     this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
-    this.self = classic.provider().getDefaultAddress();
-    this.loop = self.hasGlobalScope() && isWanted(config) ? start(classic) : null;
-    this.maxFrameBytes = loop == null ? 0 : frameBytes(config);
-    this.bindHost = loop == null ? "" : bindHost(config, self);
+    this.self = system.address();
+    this.connections = self.hasGlobalScope() && isWanted(config) ? Connections.get(system) : null;
+    this.maxFrameBytes = frameBytes(config);
+    if (connections != null) {
+      askers.expireOn(connections.dataLoop());
+    }
   }
 
   static boolean isWanted(Config config) {
     String artery = "akka.remote.artery.";
     return isOn(config)
-        && config.getString(artery + "transport").equals("tcp")
+        && config.getString(artery + "transport").endsWith("tcp")
         && !config.getBoolean(artery + "advanced.test-mode");
   }
 
   private static boolean isOn(Config config) {
-    String path = "tidemark.data-connections";
-    try {
-      return config.getBoolean(path);
-    } catch (ConfigException e) {
-      throw new IllegalArgumentException(
-          "%s is %s; allowed: on, off".formatted(path, config.getValue(path).render()), e);
-    }
+    return new SettingsReader(config).isOn("tidemark.data-connections");
   }
 
   /**
@@ -108,21 +113,11 @@ public final class DataChannels implements Extension, MessageSender {
     isOn(config);
   }
 
-  private static ChannelLoop start(ExtendedActorSystem system) {
-    try {
-      ChannelLoop loop = new ChannelLoop(system.threadFactory());
-      system.registerOnTermination(loop::close);
-      return loop;
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot create data connections", e);
-    }
-  }
-
   /**
    * The maximum message size is that of the actor system's transport, because all nodes share that
    * limit.
    */
-  private static int frameBytes(Config config) {
+  static int frameBytes(Config config) {
     return (int) Math.max(config.getBytes(FRAME), config.getBytes(LARGE_FRAME));
   }
 
@@ -139,28 +134,18 @@ public final class DataChannels implements Extension, MessageSender {
   }
 
   /**
-   * The address on which a node listens. It is the transport's {@code bind.hostname}, because
-   * others may reach the node at an address that its machine does not have.
-   */
-  public static String bindHost(Config config, Address self) {
-    String bind = config.getString("akka.remote.artery.bind.hostname");
-    return bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
-  }
-
-  /**
    * Starts to accept connections. Only nodes with replicas need this.
    *
-   * @throws UncheckedIOException when the host name or address does not belong to this machine
+   * @throws IllegalStateException when the port cannot be opened
    */
-  public synchronized void listen() {
-    if (loop == null || port > 0) {
+  public synchronized void listen(Admission requests) {
+    if (connections == null || port > 0) {
       return;
     }
-    try {
-      port = loop.listen(bindHost, socket -> adopt(socket, null));
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot listen for data connections on " + bindHost, e);
-    }
+    admission = requests;
+    Listener listener = connections.listen(Port.DATA);
+    listener.accept((connection, caller) -> opened(connection, RefNumbers.addressOf(caller)));
+    port = listener.number();
   }
 
   /** The port on which this node listens, for other nodes; 0 when it does not listen. */
@@ -175,7 +160,7 @@ public final class DataChannels implements Extension, MessageSender {
    */
   public void found(ActorRef<?> replica, int port) {
     Address node = replica.path().address();
-    if (loop == null || port <= 0 || node.hasLocalScope()) {
+    if (connections == null || port <= 0 || node.hasLocalScope()) {
       return;
     }
     Route known = routes.get(node);
@@ -192,8 +177,11 @@ public final class DataChannels implements Extension, MessageSender {
   @Override
   public <T> void tell(ActorRef<T> to, T message) {
     Address node = to.path().address();
-    if (loop != null && message instanceof Data data && node.hasGlobalScope()) {
-      Connection connection = open.get(node);
+    if (connections != null && message instanceof Data data && node.hasGlobalScope()) {
+      if (data instanceof ReplicaMessage.Ask ask) {
+        askers.add(ask.replyTo(), node);
+      }
+      NodeConnection connection = open.get(node);
       if (connection == null) {
         connectAgain(node);
       } else if (connection.send(to, data)) {
@@ -215,18 +203,13 @@ public final class DataChannels implements Extension, MessageSender {
     }
   }
 
-  /** Blocks while the host name is resolved and the other side answers. */
+  /** Blocks while the host name is resolved. */
   private void connect(Address node, int to) {
     try {
-      SocketChannel socket = SocketChannel.open();
-      try {
-        InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), to);
-        socket.socket().connect(address, CONNECT_MILLIS);
-      } catch (IOException | RuntimeException e) {
-        socket.close();
-        throw e;
-      }
-      loop.execute(() -> adopt(socket, node));
+      InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), to);
+      connections.connect(
+          new Connections.Target(Port.DATA, address, node.toString()),
+          connection -> opened(connection, node));
     } catch (IOException | RuntimeException e) {
       LOG.debug(
           "no data connection to {}, port {}; Akka's transport is used instead: {}",
@@ -236,56 +219,25 @@ public final class DataChannels implements Extension, MessageSender {
     }
   }
 
-  /**
-   * @param called the node that was called; null for an incoming connection
-   */
-  private void adopt(SocketChannel socket, Address called) {
-    Connection connection;
-    try {
-      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      connection = new Connection(socket, resolver, maxFrameBytes, new Owner(called));
-    } catch (IOException | OutOfMemoryError e) {
-      LOG.warn("data connection closed, Akka's transport is used instead: {}", e.toString());
-      ChannelLoop.giveUp(socket);
-      return;
-    }
-    loop.register(connection);
-    if (called != null && !connection.isClosed()) {
-      connection.send(Frames.hello(new Hello(self.toString(), called.toString())));
-    }
+  private void opened(Connection connection, Address peer) {
+    RefNumbers refs = new RefNumbers(resolver, List.of(self, peer), connection::sendWithNext);
+    NodeConnection toPeer =
+        new NodeConnection(
+            connection, refs, maxFrameBytes, (to, message) -> deliver(peer, to, message));
+    connection.open(connections.dataLoop(), toPeer, maxFrameBytes);
+    open.put(peer, toPeer);
+    connection.closed().thenRun(() -> open.remove(peer, toPeer));
   }
 
-  /** Connects one connection with this registry. */
-  private final class Owner implements Connection.Owner {
-    private final Address called;
-    private Address peer;
-
-    Owner(Address called) {
-      this.called = called;
-    }
-
-    /** Each side names the expected receiver, because another node may use the port now. */
-    @Override
-    public boolean greeted(Connection connection, Hello hello) {
-      boolean isRight =
-          hello.to().equals(self.toString())
-              && (called == null || hello.from().equals(called.toString()));
-      if (!isRight) {
-        return false;
-      }
-      if (called == null) {
-        connection.send(Frames.hello(new Hello(self.toString(), hello.from())));
-      }
-      peer = akka.actor.AddressFromURIString.parse(hello.from());
-      open.put(peer, connection);
-      return true;
-    }
-
-    @Override
-    public void closed(Connection connection) {
-      if (peer != null) {
-        open.remove(peer, connection);
-      }
+  /** A dropped message leaves the connection open, because its actor may just have stopped. */
+  private void deliver(Address peer, ActorRef<Object> to, Data message) {
+    boolean isExpected =
+        message instanceof ReplicaMessage.Ask ask
+            ? ask.replyTo().path().address().equals(peer)
+                && admission.admits(peer, to, ask.request())
+            : askers.contains(to, peer);
+    if (isExpected) {
+      to.tell(message);
     }
   }
 }

@@ -1,17 +1,20 @@
 package io.tidemark.channel;
 
+import io.tidemark.wire.ClientMessages;
+import io.tidemark.wire.ReplicaMessage.Data;
+import io.tidemark.wire.WireMessages;
+import io.tidemark.wire.WireSerializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The frames on a connection: a length of 4 bytes for the rest of the frame, one byte for its type,
  * and the content. Big-endian. Messages use their own letters as types.
  */
 final class Frames {
-  /**
-   * The first frame from each side: magic number, version, and the addresses of sender and
-   * receiver.
-   */
+  /** The caller's first frame: magic number, version, and the fields of {@link Hello}. */
   static final byte HELLO = 0;
 
   /** Shows that the sender is alive. */
@@ -20,9 +23,22 @@ final class Frames {
   /** The next actor ref as text. Messages refer to refs by number, counted from 0. */
   static final byte REF = 2;
 
+  /** Random bytes of a listener that wants proof of a secret. */
+  static final byte CHALLENGE = 3;
+
+  /** The caller's proof of the secret. */
+  static final byte RESPONSE = 4;
+
+  /**
+   * The listener accepts the caller. It contains the listener's own proof, if there is a secret.
+   */
+  static final byte WELCOME = 5;
+
   static final int LENGTH_BYTES = 4;
   private static final int MAGIC = 0x7469_6465;
-  private static final byte VERSION = 1;
+  private static final byte VERSION = 2;
+  private static final ThreadLocal<ByteBuffer> HEAD =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES));
 
   /**
    * A frame to send.
@@ -35,20 +51,28 @@ final class Frames {
     }
   }
 
-  /** The addresses of the sender and of the expected receiver. */
-  record Hello(String from, String to) {}
+  /**
+   * @param port the name of the {@link Port} that the caller expects
+   * @param from the address of the calling node, or the name of a user
+   * @param to the address of the expected node; empty for any
+   * @param nonce the caller's challenge; empty without a secret
+   */
+  record Hello(String port, String from, String to, String nonce) {}
 
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private Frames() {}
 
   static Frame hello(Hello hello) {
-    byte[] from = bytes(hello.from());
-    byte[] to = bytes(hello.to());
-    ByteBuffer body = ByteBuffer.allocate(4 + 1 + 4 + from.length + 4 + to.length);
-    body.putInt(MAGIC).put(VERSION);
-    body.putInt(from.length).put(from).putInt(to.length).put(to);
-    return of(HELLO, body.array());
+    return of(
+        HELLO,
+        out -> {
+          out.putInt(MAGIC).put(VERSION);
+          for (String text : List.of(hello.port(), hello.from(), hello.to(), hello.nonce())) {
+            out.putInt(bytes(text).length).put(bytes(text));
+          }
+        },
+        NOTHING);
   }
 
   /**
@@ -66,7 +90,19 @@ final class Frames {
               + " of the protocol, this program uses version "
               + VERSION);
     }
-    return new Hello(text(body), text(body));
+    return new Hello(text(body), text(body), text(body), text(body));
+  }
+
+  /** On the client port, a request and its answer begin with the same number. */
+  static Frame call(int number, Data message) {
+    return of(
+        WireMessages.kindOf(message),
+        head -> WireMessages.writeHead(message, head.putInt(number), ClientMessages.NO_REFS),
+        WireMessages.tailOf(message));
+  }
+
+  static Frame call(int number, ClientMessages.Kind<?, ?> kind, Object message) {
+    return of((byte) kind.code(), head -> head.putInt(number), ClientMessages.write(message));
   }
 
   static Frame ping() {
@@ -81,7 +117,17 @@ final class Frames {
     return StandardCharsets.UTF_8.decode(body).toString();
   }
 
-  private static Frame of(byte kind, byte[] body) {
+  /**
+   * @throws java.nio.BufferOverflowException when the head is too large
+   */
+  static Frame of(byte kind, Consumer<ByteBuffer> head, ByteBuffer tail) {
+    ByteBuffer out = HEAD.get().clear().position(LENGTH_BYTES).put(kind);
+    head.accept(out);
+    out.putInt(0, out.position() - LENGTH_BYTES + tail.remaining());
+    return new Frame(copy(out.flip()), tail);
+  }
+
+  static Frame of(byte kind, byte[] body) {
     ByteBuffer frame = ByteBuffer.allocate(LENGTH_BYTES + 1 + body.length);
     frame.putInt(1 + body.length).put(kind).put(body).flip();
     return new Frame(frame, NOTHING);
@@ -100,5 +146,20 @@ final class Frames {
     byte[] bytes = new byte[length];
     in.get(bytes);
     return new String(bytes, StandardCharsets.UTF_8);
+  }
+
+  /** Takes the remaining bytes into a buffer of their own. */
+  static ByteBuffer copy(ByteBuffer from) {
+    return ByteBuffer.allocate(from.remaining()).put(from).flip();
+  }
+
+  /** Moves as many bytes as fit. */
+  static void move(ByteBuffer from, ByteBuffer to) {
+    int bytes = Math.min(from.remaining(), to.remaining());
+    if (bytes > 0) {
+      to.put(to.position(), from, from.position(), bytes);
+      to.position(to.position() + bytes);
+      from.position(from.position() + bytes);
+    }
   }
 }

@@ -3,69 +3,90 @@ package io.tidemark.channel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ReadableByteChannel;
 import java.util.function.Consumer;
 
 /**
  * Splits the data from one socket into frames. Each frame has its own buffer, which its messages
- * share.
+ * share. That buffer grows with the bytes that the connection has received, not with the length
+ * that a frame declares. An idle connection has no buffer.
  */
 final class Inbox {
-  private static final int BUFFER_BYTES = 256 << 10;
+  static final int BUFFER_BYTES = 256 << 10;
 
-  private final ReadableByteChannel socket;
-  private final int maxFrameBytes;
-  private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
-  private ByteBuffer frame;
+  /** Empty after each read, so that all connections of a thread share it. */
+  private static final ThreadLocal<ByteBuffer> BUFFER =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
+
+  /** Reads as a channel does. */
+  interface Source {
+    int read(ByteBuffer into) throws IOException;
+  }
+
+  private final Source socket;
+  private final ByteBuffer header = ByteBuffer.allocate(Frames.LENGTH_BYTES);
+  private int maxFrameBytes;
+  private long received;
+  private volatile ByteBuffer frame;
 
   /**
    * @param maxFrameBytes maximum size of a frame, without its length field
    */
-  Inbox(ReadableByteChannel socket, int maxFrameBytes) {
+  Inbox(Source socket, int maxFrameBytes) {
     this.socket = socket;
     this.maxFrameBytes = maxFrameBytes;
   }
 
+  /** Changes the maximum size, from the next frame on. */
+  void allow(int frameBytes) {
+    maxFrameBytes = frameBytes;
+  }
+
+  /** The memory of an incomplete frame. Any thread may ask. */
+  int bufferedBytes() {
+    ByteBuffer incomplete = frame;
+    return incomplete == null ? 0 : incomplete.capacity();
+  }
+
   /**
-   * Reads the available data.
+   * Reads once, and returns whether more data is likely to wait.
    *
    * @throws EOFException when the other side has closed the connection
    * @throws IllegalArgumentException when a length is out of range
    */
-  void read(Consumer<ByteBuffer> receiver) throws IOException {
-    boolean mayBeMore = true;
-    while (mayBeMore) {
-      if (socket.read(buffer) < 0) {
-        throw new EOFException("the other side closed the connection");
-      }
-      mayBeMore = !buffer.hasRemaining();
-      buffer.flip();
-      while (takeFrame()) {
-        ByteBuffer whole = frame;
-        frame = null;
-        receiver.accept(whole.flip());
-      }
-      buffer.compact();
+  boolean read(Consumer<ByteBuffer> receiver) throws IOException {
+    ByteBuffer buffer = BUFFER.get().clear();
+    if (socket.read(buffer) < 0) {
+      throw new EOFException("the other side closed the connection");
     }
+    boolean wasFull = !buffer.hasRemaining();
+    received += buffer.flip().remaining();
+    while (takeFrame(buffer)) {
+      ByteBuffer whole = frame;
+      frame = null;
+      header.clear();
+      receiver.accept(whole.flip());
+    }
+    return wasFull;
   }
 
   /** Returns whether a frame is whole now. */
-  private boolean takeFrame() {
-    if (frame == null) {
-      if (buffer.remaining() < Frames.LENGTH_BYTES) {
-        return false;
-      }
-      int length = buffer.getInt();
-      if (length < 1 || length > maxFrameBytes) {
-        throw new IllegalArgumentException(
-            "a frame has " + length + " bytes; allowed: 1 to " + maxFrameBytes + " bytes");
-      }
-      frame = ByteBuffer.allocate(length);
+  private boolean takeFrame(ByteBuffer buffer) {
+    Frames.move(buffer, header);
+    if (header.hasRemaining()) {
+      return false;
     }
-    int bytes = Math.min(frame.remaining(), buffer.remaining());
-    frame.put(frame.position(), buffer, buffer.position(), bytes);
-    frame.position(frame.position() + bytes);
-    buffer.position(buffer.position() + bytes);
-    return !frame.hasRemaining();
+    int length = header.getInt(0);
+    if (length < 1 || length > maxFrameBytes) {
+      throw new IllegalArgumentException(
+          "a frame has " + length + " bytes; allowed: 1 to " + maxFrameBytes + " bytes");
+    }
+    int capacity = (int) Math.min(length, 2 * received);
+    if (frame == null) {
+      frame = ByteBuffer.allocate(capacity);
+    } else if (frame.capacity() < length && frame.remaining() < buffer.remaining()) {
+      frame = ByteBuffer.allocate(capacity).put(frame.flip());
+    }
+    Frames.move(buffer, frame);
+    return frame.position() == length;
   }
 }

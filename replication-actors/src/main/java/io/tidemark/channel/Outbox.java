@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * is writing, as long as the socket accepts data. So no other thread must be woken. The selector's
  * thread writes the rest.
  *
- * <p>Invariant: only the thread with the turn uses the socket and the buffer.
+ * <p>Invariant: only the thread with the turn uses the socket.
  */
 final class Outbox {
   /**
@@ -23,7 +23,12 @@ final class Outbox {
    */
   static final long MAX_BYTES = 64L << 20;
 
-  private static final int BUFFER_BYTES = 256 << 10;
+  /** The objects of a waiting frame take this much memory, however small it is. */
+  private static final int MIN_FRAME_BYTES = 256;
+
+  /** Shared by all connections that a thread writes to, so that an idle one needs no memory. */
+  private static final ThreadLocal<ByteBuffer> BUFFER =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(Inbox.BUFFER_BYTES));
 
   /** Maximum number of bytes that a sender writes before it continues its own work. */
   private static final int SENDER_BYTES = 1 << 20;
@@ -33,13 +38,32 @@ final class Outbox {
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicBoolean turn = new AtomicBoolean();
 
-  /** The data between its position and its limit is not written yet. */
-  private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES).limit(0);
+  /** Null without TLS. */
+  private final TlsSession tls;
+
+  /** The bytes that a full socket did not accept. */
+  private volatile ByteBuffer unsent = Frames.NOTHING;
 
   private Frame current;
+  private int currentBytes;
 
-  Outbox(WritableByteChannel socket) {
+  Outbox(WritableByteChannel socket, TlsSession tls) {
     this.socket = socket;
+    this.tls = tls;
+  }
+
+  /** The memory of all that is not written yet. */
+  long bufferedBytes() {
+    return queuedBytes.get() + unsent.capacity();
+  }
+
+  private static int memoryOf(Frame frame) {
+    return Math.max(MIN_FRAME_BYTES, frame.bytes());
+  }
+
+  /** Frees the waiting frames of a closed connection. */
+  void discard() {
+    queue.clear();
   }
 
   /**
@@ -56,7 +80,7 @@ final class Outbox {
 
   /** Adds a small frame that must not be dropped. */
   void addAnyway(Frame frame) {
-    queuedBytes.addAndGet(frame.bytes());
+    queuedBytes.addAndGet(memoryOf(frame));
     queue.add(frame);
   }
 
@@ -86,48 +110,44 @@ final class Outbox {
   }
 
   private boolean write() throws IOException {
-    for (int written = 0; written < SENDER_BYTES; ) {
-      if (!buffer.hasRemaining()) {
-        fill();
+    if (unsent.hasRemaining()) {
+      socket.write(unsent);
+      if (unsent.hasRemaining()) {
+        return false;
       }
-      if (!buffer.hasRemaining()) {
+      unsent = Frames.NOTHING;
+    }
+    for (int written = 0; written < SENDER_BYTES; ) {
+      if (current == null && queue.isEmpty()) {
         return true;
       }
-      written += socket.write(buffer);
-      if (buffer.hasRemaining()) {
+      ByteBuffer bytes = tls == null ? fill() : tls.encrypt(fill());
+      written += socket.write(bytes);
+      if (bytes.hasRemaining()) {
+        unsent = Frames.copy(bytes);
         return false;
       }
     }
     return false;
   }
 
-  /**
-   * Fills the buffer only when it is empty, because otherwise the remaining data would have to be
-   * moved.
-   */
-  private void fill() {
-    buffer.clear();
+  private ByteBuffer fill() {
+    ByteBuffer buffer = BUFFER.get().clear();
     while (buffer.hasRemaining()) {
       if (current == null) {
         current = queue.poll();
         if (current == null) {
           break;
         }
-        queuedBytes.addAndGet(-current.bytes());
+        currentBytes = memoryOf(current);
       }
-      move(current.head());
-      move(current.tail());
+      Frames.move(current.head(), buffer);
+      Frames.move(current.tail(), buffer);
       if (current.bytes() == 0) {
         current = null;
+        queuedBytes.addAndGet(-currentBytes);
       }
     }
-    buffer.flip();
-  }
-
-  private void move(ByteBuffer from) {
-    int bytes = Math.min(from.remaining(), buffer.remaining());
-    buffer.put(buffer.position(), from, from.position(), bytes);
-    buffer.position(buffer.position() + bytes);
-    from.position(from.position() + bytes);
+    return buffer.flip();
   }
 }

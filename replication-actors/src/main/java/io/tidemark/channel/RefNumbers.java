@@ -1,5 +1,7 @@
 package io.tidemark.channel;
 
+import akka.actor.Address;
+import akka.actor.AddressFromURIString;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import io.tidemark.wire.WireMessages;
@@ -24,16 +26,21 @@ final class RefNumbers implements WireMessages.Refs {
    */
   static final int MAX = 50_000;
 
+  private static final int MAX_PATH_BYTES = 1 << 10;
+
   private final ActorRefResolver resolver;
+  private final List<Address> ends;
   private final Consumer<Frames.Frame> send;
   private final Map<ActorRef<?>, Integer> told = new ConcurrentHashMap<>();
   private final AtomicInteger next = new AtomicInteger();
   private final List<ActorRef<?>> heard = new ArrayList<>();
 
   /**
+   * @param ends the two nodes; a connection accepts only refs of their actors
    * @param send sends a frame after all earlier ones; any thread calls it
    */
-  RefNumbers(ActorRefResolver resolver, Consumer<Frames.Frame> send) {
+  RefNumbers(ActorRefResolver resolver, List<Address> ends, Consumer<Frames.Frame> send) {
+    this.ends = ends;
     this.resolver = resolver;
     this.send = send;
   }
@@ -62,7 +69,25 @@ final class RefNumbers implements WireMessages.Refs {
     if (heard.size() > MAX + 1_000) {
       throw new IllegalArgumentException("the other side uses more than " + MAX + " refs");
     }
-    heard.add(resolver.resolveActorRef(Frames.ref(body)));
+    if (body.remaining() > MAX_PATH_BYTES) {
+      throw new IllegalArgumentException("a ref has " + body.remaining() + " bytes");
+    }
+    String path = Frames.ref(body);
+    if (!path.startsWith(ends.get(0) + "/") && !path.startsWith(ends.get(1) + "/")) {
+      throw new IllegalArgumentException("the ref " + path + " is of a third node");
+    }
+    heard.add(resolver.resolveActorRef(path));
+  }
+
+  /**
+   * @throws IllegalArgumentException when the text is not the address of a node
+   */
+  static Address addressOf(String text) {
+    scala.Option<Address> address = AddressFromURIString.unapply(text);
+    if (address.isEmpty() || address.get().hasLocalScope()) {
+      throw new IllegalArgumentException("'" + text + "' is not the address of a node");
+    }
+    return address.get();
   }
 
   @SuppressWarnings("unchecked")

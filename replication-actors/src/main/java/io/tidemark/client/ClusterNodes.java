@@ -1,13 +1,7 @@
 package io.tidemark.client;
 
-import akka.actor.ActorIdentity;
-import akka.actor.ActorSelection;
-import akka.actor.Identify;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
-import akka.actor.typed.javadsl.Adapter;
-import akka.pattern.AskTimeoutException;
-import akka.pattern.Patterns;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
@@ -19,13 +13,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /** The addresses of a cluster's brokers, and how clients on any node send them requests. */
 public final class ClusterNodes {
-  /** The path of the broker's actor on each node. */
-  public static final String BROKER_PATH = "/system/tidemark/broker";
 
   /** How long other brokers are preferred to one that did not answer. */
   private static final long SILENCE_NANOS = 10_000_000_000L;
@@ -36,12 +29,7 @@ public final class ClusterNodes {
   private static final String NOT_READY =
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
 
-  private static final String ABSENT = "no broker runs at %s; its node may be starting or stopping";
-
-  private final akka.actor.ActorSystem system;
-
-  /** Prefix of the path of an actor on another node, before host and port. */
-  private final String systemUri;
+  private final BrokerTransport transport;
 
   private final List<String> bootstrap;
   private final AtomicInteger next = new AtomicInteger();
@@ -49,14 +37,20 @@ public final class ClusterNodes {
   private final SeenEpochs epochs = new SeenEpochs();
 
   /**
+   * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
+   * use {@link TidemarkClient#connect}.
+   *
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
    */
   public ClusterNodes(ActorSystem<?> system, List<String> bootstrap) {
+    this(new ActorTransport(system), bootstrap);
+  }
+
+  ClusterNodes(BrokerTransport transport, List<String> bootstrap) {
     if (bootstrap.isEmpty()) {
       throw new IllegalArgumentException("no broker address given; set at least one");
     }
-    this.system = system.classicSystem();
-    this.systemUri = system.address().protocol() + "://" + system.name() + "@";
+    this.transport = transport;
     this.bootstrap = List.copyOf(bootstrap);
   }
 
@@ -68,10 +62,14 @@ public final class ClusterNodes {
   /**
    * Sends to the broker at this address, which need not be a known broker.
    *
-   * @param address {@code host:port} of its actor system
+   * @param address {@code host:port}
    */
-  public void tell(String address, BrokerMessage message) {
-    brokerAt(address).tell(message, akka.actor.ActorRef.noSender());
+  void tell(String address, BrokerMessage message) {
+    transport.tell(address, message);
+  }
+
+  BrokerTransport transport() {
+    return transport;
   }
 
   /**
@@ -103,15 +101,11 @@ public final class ClusterNodes {
       Class<T> answer,
       Function<ActorRef<T>, BrokerMessage> question,
       Duration patience) {
-    ActorSelection broker = brokerAt(address);
-    CompletionStage<Object> answers =
-        Patterns.askWithReplyTo(
-            broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), patience);
-    return CompletableFuture.anyOf(
-            answers.toCompletableFuture(), absence(broker, address, patience))
+    return transport
+        .ask(address, question, patience)
         .handle(
             (answered, failure) -> {
-              if (Asking.cause(failure) instanceof AskTimeoutException) {
+              if (Asking.cause(failure) instanceof TimeoutException) {
                 silentSince.put(address, System.nanoTime());
                 return CompletableFuture.<T>failedFuture(
                     new Unanswered(
@@ -119,7 +113,11 @@ public final class ClusterNodes {
                         "the broker at %s did not answer within %s; check that it runs and can be reached"
                             .formatted(address, patience)));
               }
-              silentSince.remove(address);
+              if (failure == null) {
+                silentSince.remove(address);
+              } else {
+                silentSince.put(address, System.nanoTime());
+              }
               if (isNotReady(answered)) {
                 return CompletableFuture.<T>failedFuture(
                     new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY.formatted(address)));
@@ -132,27 +130,8 @@ public final class ClusterNodes {
   }
 
   private static boolean isNotReady(Object answered) {
-    return answered instanceof TopicDescribed topic && topic.error() != ErrorCode.NONE
+    return answered instanceof TopicDescribed topic && topic.error().isRetriable()
         || answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE;
-  }
-
-  /**
-   * Fails when no broker runs at the address, for example because its node is still starting. The
-   * request is then lost, and waiting for an answer is useless. Otherwise the future never
-   * completes.
-   */
-  private static CompletableFuture<Object> absence(
-      ActorSelection broker, String address, Duration patience) {
-    CompletableFuture<Object> absence = new CompletableFuture<>();
-    Patterns.ask(broker, new Identify(address), patience)
-        .thenAccept(
-            found -> {
-              if (((ActorIdentity) found).getActorRef().isEmpty()) {
-                absence.completeExceptionally(
-                    new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, ABSENT.formatted(address)));
-              }
-            });
-    return absence;
   }
 
   List<String> bootstrap() {
@@ -178,14 +157,5 @@ public final class ClusterNodes {
 
   private String turn() {
     return bootstrap.get(Math.floorMod(next.getAndIncrement(), bootstrap.size()));
-  }
-
-  /**
-   * Returns a selection, because messages to a ref do not reach a node that stopped cleanly and
-   * came back. Akka's transport keeps its address in quarantine until the new incarnation sends the
-   * first message, but brokers never do that to a client. Messages to a selection are not affected.
-   */
-  private ActorSelection brokerAt(String address) {
-    return system.actorSelection(systemUri + address + BROKER_PATH);
   }
 }

@@ -193,6 +193,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed topic = described.topic();
+    if (topic.error() != ErrorCode.NONE) {
+      failStream(new TopicFailure(topic.error(), topic.topic(), TopicFailure.NOT_AUTHORIZED));
+      return this;
+    }
     search.described(topic.topic(), topic.topicId() != null, now());
     if (!CreateGroupsTopic.NAME.equals(topic.topic())) {
       return this;

@@ -19,6 +19,7 @@ import io.tidemark.client.core.QueueItem;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.dispatch.PreciseTimer;
 import io.tidemark.protocol.ControllerRequest.InitProducerId;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
@@ -195,6 +196,9 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed found = described.topic();
+    if (found.error() != ErrorCode.NONE) {
+      return perform(core.denied(found.error(), TopicFailure.NOT_AUTHORIZED));
+    }
     replicas.described(found);
     topicId = found.topicId() == null ? topicId : found.topicId();
     int maxBatchBytes = Math.min(found.maxBatchBytes(), ownMaxBatchBytes);
@@ -206,6 +210,10 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       return this;
     }
     idAskedAt = -1;
+    if (answered.answer().response() instanceof ControllerResponse.Failed failed
+        && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+      performAll(core.denied(failed.error(), failed.message()));
+    }
     return answered.answer().response() instanceof ProducerIdGiven given
             && given.error() == ErrorCode.NONE
         ? perform(core.producerIdGiven(given.producerId(), now()))

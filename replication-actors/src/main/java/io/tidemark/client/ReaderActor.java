@@ -173,6 +173,13 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed found = described.topic();
+    if (found.error() != ErrorCode.NONE) {
+      core.giveUp();
+      while (!calls.isEmpty()) {
+        fail(new ReadFailure(found.error(), topic, partition, TopicFailure.NOT_AUTHORIZED));
+      }
+      return this;
+    }
     replicas.described(found);
     if (found.partitions().size() <= partition) {
       return perform(core.described(null, null, now()));

@@ -26,7 +26,7 @@ final class ReplicaRefs {
 
   private static final class Replica {
     private ActorRef<ReplicaMessage> ref;
-    private final Deque<ReplicaMessage> held = new ArrayDeque<>();
+    private final Deque<ReplicaMessage.Ask> held = new ArrayDeque<>();
   }
 
   private final ClusterNodes nodes;
@@ -63,7 +63,11 @@ final class ReplicaRefs {
     }
   }
 
-  void send(int broker, PartitionId partition, ReplicaMessage message) {
+  void send(int broker, PartitionId partition, ReplicaMessage.Ask message) {
+    String address = brokers.get(broker);
+    if (address != null && nodes.transport().tellReplica(address, message)) {
+      return;
+    }
     Replica replica = replicas.computeIfAbsent(new Key(broker, partition), key -> new Replica());
     if (replica.ref != null) {
       channels.tell(replica.ref, message);
@@ -77,7 +81,9 @@ final class ReplicaRefs {
 
   private void find(int broker, PartitionId partition) {
     String address = brokers.get(broker);
-    if (address != null) {
+    Deque<ReplicaMessage.Ask> held = replicas.get(new Key(broker, partition)).held;
+    // They may have waited only for the broker's address.
+    if (address != null && !held.removeIf(it -> nodes.transport().tellReplica(address, it))) {
       nodes.tell(address, new BrokerMessage.FindReplica(partition, broker, answers));
     }
   }

@@ -52,6 +52,11 @@ public final class TidemarkAdmin {
     this.apiTimeout = apiTimeout;
   }
 
+  /** Creates, deletes and lists access rules. */
+  public AclAdmin acls() {
+    return new AclAdmin(client);
+  }
+
   /**
    * The names and ids of all topics, internal ones included. Fails with {@link TopicFailure} when
    * no broker answers.

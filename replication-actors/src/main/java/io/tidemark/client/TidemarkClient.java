@@ -15,6 +15,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.security.SecuritySettings;
 import io.tidemark.settings.SettingNames;
 import io.tidemark.settings.SettingsReader;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -22,6 +23,7 @@ import io.tidemark.wire.BrokerMessage.ControllerAnswered;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -34,7 +36,7 @@ import java.util.concurrent.Executor;
 /**
  * The entry point for clients: it creates readers and manages topics, and {@link ProducerSettings}
  * uses it to create producers. It works in any actor system that can reach the brokers: on a node
- * of the cluster, or in a separate system with the same name.
+ * of the cluster, or, with {@link #connect}, in a separate system.
  */
 public final class TidemarkClient {
   private static final String CLIENTS = "tidemark-clients";
@@ -69,6 +71,23 @@ public final class TidemarkClient {
   }
 
   /**
+   * Creates a client outside of the cluster, which uses only the brokers' client ports. The actor
+   * system needs no remoting. Returns at once; connections are opened when they are needed.
+   *
+   * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
+   * @throws IllegalArgumentException when an address or a setting is wrong
+   */
+  public static TidemarkClient connect(ActorSystem<?> system, List<String> bootstrap) {
+    for (String address : bootstrap) {
+      if (!address.matches("[^@/]+:[0-9]{1,5}")) {
+        throw new IllegalArgumentException(
+            "invalid broker address '" + address + "'; allowed: host:port");
+      }
+    }
+    return new TidemarkClient(system, new ClusterNodes(new ClientPortTransport(system), bootstrap));
+  }
+
+  /**
    * Validates the settings of clients, producers, consumers and committers.
    *
    * @param config the configuration of an actor system
@@ -77,6 +96,7 @@ public final class TidemarkClient {
    */
   public static void checkSettings(Config config) {
     SettingNames.check(config);
+    SecuritySettings.from(config);
     apiTimeout(config);
     ProducerSettings.check(config);
     ConsumerSettings.check(config);
@@ -255,6 +275,7 @@ public final class TidemarkClient {
                 DESCRIBE,
                 found -> true),
             silence -> new TopicFailure(silence.error(), topic, silence.getMessage()))
+        .thenApply(TidemarkClient::authorized)
         .thenApply(
             found ->
                 new TopicDescription(
@@ -264,5 +285,12 @@ public final class TidemarkClient {
                     found.brokers(),
                     found.unfenced(),
                     found.controllerId()));
+  }
+
+  private static TopicDescribed authorized(TopicDescribed found) {
+    if (found.error() != ErrorCode.NONE) {
+      throw new TopicFailure(found.error(), found.topic(), TopicFailure.NOT_AUTHORIZED);
+    }
+    return found;
   }
 }

@@ -5,6 +5,8 @@ import io.tidemark.common.ErrorCode;
 /** A request about a topic or the cluster failed. */
 public final class TopicFailure extends TidemarkException {
 
+  static final String NOT_AUTHORIZED = "this client is not authorized for the topic; add an ACL";
+
   TopicFailure(ErrorCode error, String topic, String reason) {
     super(error, text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
   }

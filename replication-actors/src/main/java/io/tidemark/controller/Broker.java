@@ -68,6 +68,11 @@ public record Broker(
         0);
   }
 
+  /** The host of its address, and of its other ports. */
+  public String host() {
+    return address.substring(0, address.lastIndexOf(':'));
+  }
+
   /** Returns whether it may join an ISR and become leader. */
   public boolean eligible() {
     return !fenced && !shuttingDown;

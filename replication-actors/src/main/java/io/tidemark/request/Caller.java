@@ -1,5 +1,7 @@
 package io.tidemark.request;
 
+import io.tidemark.common.Acl;
+
 /**
  * The sender of a request.
  *
@@ -15,11 +17,7 @@ public record Caller(Kind kind, String principal, String host) {
   public enum Kind {
     /** From within the process. */
     APPLICATION,
-    /**
-     * Through the actor system's transport or a data connection. This includes nodes and native
-     * clients, which have no separate port yet. Everybody with access to that transport can do
-     * everything.
-     */
+    /** Through the actor system's transport or a data connection. Nodes may do everything. */
     NODE,
     /** Through a port for clients. */
     CLIENT
@@ -28,5 +26,10 @@ public record Caller(Kind kind, String principal, String host) {
   /** A caller in another actor system. */
   public static Caller node(String host) {
     return new Caller(Kind.NODE, "", host);
+  }
+
+  /** The principal as ACLs and quotas name it. */
+  public String user() {
+    return Acl.USER + principal;
   }
 }

@@ -1,8 +1,11 @@
 package io.tidemark.request;
 
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metrics.LatencyRecorder;
 import io.tidemark.protocol.Access;
+import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -21,6 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Authorizes, counts and times each request to a broker, wherever it comes from. Thread-safe. */
 public final class RequestGate {
@@ -49,6 +54,7 @@ public final class RequestGate {
         }
       };
 
+  private final AuditLog audit = new AuditLog();
   private final Authorizer authorizer;
   private final Function<PartitionId, String> topics;
   private final Map<String, Count> counts = new ConcurrentHashMap<>();
@@ -68,9 +74,7 @@ public final class RequestGate {
    */
   public <A extends ReplicaResponse> void pass(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer, Consumer<Consumer<A>> next) {
-    Access access =
-        authorizer == Authorizer.ALL ? null : request.access(topics.apply(request.partition()));
-    pass(caller, access, request, answer, next);
+    pass(caller, request.access(topics.apply(request.partition())), request, answer, next);
   }
 
   /** The same for a request to the controller. */
@@ -88,7 +92,43 @@ public final class RequestGate {
       GroupRequest request,
       Consumer<GroupResponse> answer,
       Consumer<Consumer<GroupResponse>> next) {
-    pass(caller, request.access(), request, answer, next);
+    Access access = request.access();
+    if (caller.kind() != Caller.Kind.CLIENT) {
+      pass(caller, access, request, answer, next);
+      return;
+    }
+    // As in Kafka, a client needs access to the group and to its topics.
+    Access decisive =
+        Stream.concat(Stream.of(access), topicsOf(request))
+            .filter(it -> !allows(caller, it))
+            .findFirst()
+            .orElse(access);
+    pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
+  }
+
+  private Stream<Access> topicsOf(GroupRequest request) {
+    if (request instanceof GroupRequest.CommitOffsets commit && commit.offsets() != null) {
+      return commit.offsets().stream()
+          .filter(it -> it.partition() != null)
+          .map(it -> Access.topic(Operation.READ, topics.apply(it.partition())));
+    } else if (request instanceof GroupRequest.Heartbeat beat && beat.topics() != null) {
+      return beat.topics().stream().map(topic -> Access.topic(Operation.DESCRIBE, topic));
+    }
+    return Stream.empty();
+  }
+
+  private GroupResponse visibleTo(Caller caller, GroupResponse response) {
+    Predicate<CommittedOffset> isVisible =
+        it -> allows(caller, Access.topic(Operation.DESCRIBE, topics.apply(it.partition())));
+    return response instanceof GroupResponse.OffsetsFetched fetched
+        ? new GroupResponse.OffsetsFetched(
+            fetched.error(), fetched.offsets().stream().filter(isVisible).toList())
+        : response;
+  }
+
+  /** For answers from the metadata, which pass no request on. */
+  public boolean allows(Caller caller, Access access) {
+    return authorizer.allows(caller, access);
   }
 
   private <A extends Response> void pass(
@@ -106,14 +146,28 @@ public final class RequestGate {
           count.add(produced, response, since);
           answer.accept(response);
         };
-    if (authorizer == Authorizer.ALL || authorizer.allows(caller, access)) {
-      next.accept(counted);
+    if (!allows(caller, access)) {
+      counted.accept(refusal(caller, access, request));
+    } else if (AuditLog.covers(access)) {
+      next.accept(
+          response -> {
+            audit.answered(caller, access, request, response.error());
+            counted.accept(response);
+          });
     } else {
-      String who = caller.principal().isEmpty() ? "anonymous" : caller.principal();
-      counted.accept(
-          request.refused(
-              access.denied(), "caller '%s' is not authorized for: %s".formatted(who, access)));
+      next.accept(counted);
     }
+  }
+
+  private <A extends Response> A refusal(Caller caller, Access access, Request<A> request) {
+    if (access.resource() == Acl.Resource.TOPIC && "".equals(access.name())) {
+      // The topic may be newer than this broker's metadata, so the client must be able to retry.
+      return request.refused(ErrorCode.UNKNOWN_TOPIC_ID, "this broker does not know the topic");
+    }
+    audit.denied(caller, access);
+    return request.refused(
+        access.denied(),
+        "'%.300s' is not authorized for: %.300s; add an ACL".formatted(caller.user(), access));
   }
 
   private Count countOf(String name) {

@@ -48,8 +48,11 @@ public sealed interface BrokerMessage {
 
     /** The answer of a broker that has just started. */
     public static TopicDescribed notReady(String topic) {
-      return new TopicDescribed(
-          ErrorCode.BROKER_NOT_AVAILABLE, topic, null, 0, List.of(), Map.of(), List.of(), -1);
+      return failed(ErrorCode.BROKER_NOT_AVAILABLE, topic);
+    }
+
+    public static TopicDescribed failed(ErrorCode error, String topic) {
+      return new TopicDescribed(error, topic, null, 0, List.of(), Map.of(), List.of(), -1);
     }
   }
 

@@ -1,7 +1,6 @@
 package io.tidemark.channel;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -46,6 +45,7 @@ import org.junit.jupiter.api.Test;
  */
 class DataChannelsTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 3);
+  private static final DataChannels.Admission ALL = (sender, to, request) -> true;
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private static final String REMOTE =
@@ -75,8 +75,8 @@ class DataChannelsTest {
     answering = start("answering", NO_OTHER_WAY + REMOTE.formatted(0));
     one = start("one", REMOTE.formatted(0));
     other = start("other", REMOTE.formatted(0));
-    DataChannels.get(answering.system()).listen();
-    DataChannels.get(other.system()).listen();
+    DataChannels.get(answering.system()).listen(ALL);
+    DataChannels.get(other.system()).listen(ALL);
   }
 
   private static ActorTestKit start(String name, String settings) {
@@ -192,7 +192,7 @@ class DataChannelsTest {
     threads.awaitAssert(
         PATIENCE,
         () -> {
-          channels.tell(remote, produce(1, new byte[9], asking.system().ignoreRef()));
+          channels.tell(remote, produce(1, new byte[9], asking.createTestProbe().getRef()));
           assertEquals("tidemark-data", threads.receiveMessage(Duration.ofMillis(100)));
           return null;
         });
@@ -204,7 +204,7 @@ class DataChannelsTest {
     DataChannels channels = DataChannels.get(asking.system());
     ActorTestKit node = start("node", NO_OTHER_WAY + REMOTE.formatted(0));
     try {
-      DataChannels.get(node.system()).listen();
+      DataChannels.get(node.system()).listen(ALL);
       ActorRef<ReplicaMessage> first = seenFrom(asking, node, echo(node));
       channels.found(first, DataChannels.get(node.system()).port());
       awaitAnswer(channels, first, probe);
@@ -213,7 +213,7 @@ class DataChannelsTest {
       node.shutdownTestKit();
       channels.tell(first, produce(1, new byte[9], probe.getRef()));
       node = start("node", NO_OTHER_WAY + REMOTE.formatted(port));
-      DataChannels.get(node.system()).listen();
+      DataChannels.get(node.system()).listen(ALL);
       ActorRef<ReplicaMessage> second = seenFrom(asking, node, echo(node));
       channels.found(second, DataChannels.get(node.system()).port());
 
@@ -264,6 +264,7 @@ class DataChannelsTest {
     assertIsCutOff(port, ByteBuffer.allocate(8).putInt(Integer.MAX_VALUE).array());
     assertIsCutOff(port, frame(Frames.PING, new byte[0]));
     assertIsCutOff(port, wrongHello);
+    assertIsCutOff(port, concat(hello, frame(Frames.REF, "akka://third@h:1/user/a".getBytes())));
     assertIsCutOff(port, concat(hello, unknownRef));
     assertIsCutOff(port, concat(hello, frame(Frames.REF, "no/ref\n".getBytes()), unknownRef));
 
@@ -286,7 +287,7 @@ class DataChannelsTest {
   }
 
   private static byte[] hello(String from, String to) {
-    ByteBuffer head = Frames.hello(new Frames.Hello(from, to)).head();
+    ByteBuffer head = Frames.hello(new Frames.Hello("data", from, to, "")).head();
     byte[] bytes = new byte[head.remaining()];
     head.get(bytes);
     return bytes;
@@ -306,14 +307,14 @@ class DataChannelsTest {
   }
 
   @Test
-  void there_are_none_beside_an_encrypted_transport_or_a_tests() {
+  void there_are_none_when_switched_off_or_beside_a_test_transport() {
     for (String setting :
         new String[] {
           "tidemark.data-connections = off", "akka.remote.artery.advanced.test-mode = on"
         }) {
       ActorTestKit node = start("node", setting + "\n" + REMOTE.formatted(0));
       try {
-        DataChannels.get(node.system()).listen();
+        DataChannels.get(node.system()).listen(ALL);
         assertEquals(0, DataChannels.get(node.system()).port(), setting);
       } finally {
         node.shutdownTestKit();
@@ -322,7 +323,7 @@ class DataChannelsTest {
     Config encrypted =
         ConfigFactory.parseString("akka.remote.artery.transport = tls-tcp")
             .withFallback(asking.system().settings().config());
-    assertFalse(DataChannels.isWanted(encrypted));
+    assertTrue(DataChannels.isWanted(encrypted));
     assertTrue(DataChannels.isWanted(asking.system().settings().config()));
     Config wrong = ConfigFactory.parseString("tidemark.data-connections = maybe");
     String refusal =
@@ -347,5 +348,21 @@ class DataChannelsTest {
     DataChannels.get(other.system()).tell(seenFrom(other, one, probe.getRef()), reply);
 
     assertEquals(reply, probe.receiveMessage(PATIENCE));
+  }
+
+  @Test
+  void no_reply_reaches_an_actor_that_did_not_ask_and_no_answer_goes_to_another_node() {
+    DataChannels channels = DataChannels.get(asking.system());
+    ActorRef<ReplicaMessage> replica = seenFrom(asking, answering, echo(answering));
+    channels.found(replica, DataChannels.get(answering.system()).port());
+    awaitAnswer(channels, replica, asking.createTestProbe());
+    TestProbe<ReplicaMessage> victim = answering.createTestProbe();
+    ActorRef<ReplicaMessage> target = seenFrom(asking, answering, victim.getRef());
+
+    channels.tell(target, new Reply(1, FetchResponse.of(0, 0, 1, 1)));
+    channels.tell(target, produce(2, new byte[9], target));
+    channels.tell(target, produce(3, new byte[9], asking.createTestProbe().getRef()));
+
+    assertEquals(3, victim.expectMessageClass(Ask.class, PATIENCE).requestId());
   }
 }

@@ -86,7 +86,7 @@ class FramingTest {
       Random random = new Random(seed);
       List<ByteBuffer> sent = new ArrayList<>();
       Stingy socket = new Stingy(random);
-      Outbox outbox = new Outbox(socket);
+      Outbox outbox = new Outbox(socket, null);
       boolean hasTurn = false;
       for (int i = 0; i < 40; i++) {
         byte[] body = new byte[1 + random.nextInt(random.nextInt(10) == 0 ? 600_000 : 200)];
@@ -102,7 +102,7 @@ class FramingTest {
         hasTurn = !outbox.goOn();
       }
       List<ByteBuffer> got = new ArrayList<>();
-      Inbox inbox = new Inbox(new Trickle(random, socket.taken.toByteArray()), MAX_FRAME);
+      Inbox inbox = new Inbox(new Trickle(random, socket.taken.toByteArray())::read, MAX_FRAME);
       assertThrows(
           EOFException.class,
           () -> {
@@ -118,7 +118,7 @@ class FramingTest {
   void a_length_out_of_range_is_refused_before_anything_is_allocated() {
     for (int length : new int[] {0, -1, Integer.MIN_VALUE, MAX_FRAME + 1, Integer.MAX_VALUE}) {
       byte[] bytes = ByteBuffer.allocate(8).putInt(length).array();
-      Inbox inbox = new Inbox(new Trickle(new Random(1), bytes), MAX_FRAME);
+      Inbox inbox = new Inbox(new Trickle(new Random(1), bytes)::read, MAX_FRAME);
 
       IllegalArgumentException refused =
           assertThrows(
@@ -136,7 +136,7 @@ class FramingTest {
   @Test
   void a_peer_that_takes_nothing_fills_no_memory() throws IOException {
     Stingy none = new Stingy(new Random(1));
-    Outbox outbox = new Outbox(none);
+    Outbox outbox = new Outbox(none, null);
     ByteBuffer mebibyte = ByteBuffer.allocate(1 << 20);
     int taken = 0;
     while (outbox.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate()))) {
@@ -154,7 +154,7 @@ class FramingTest {
 
   @Test
   void a_greeting_of_another_program_or_version_is_told_apart() {
-    Frames.Hello hello = new Frames.Hello("akka://a@host:1", "akka://b@host:2");
+    Frames.Hello hello = new Frames.Hello("data", "akka://a@host:1", "akka://b@host:2", "nonce");
     ByteBuffer body = Frames.hello(hello).head().position(5).slice();
 
     assertEquals(hello, Frames.hello(body.duplicate()));
@@ -164,5 +164,14 @@ class FramingTest {
     RuntimeException refused = assertThrows(RuntimeException.class, () -> Frames.hello(newer));
     assertTrue(refused.getMessage().contains("version 9"), refused.getMessage());
     assertFalse(body.hasRemaining());
+  }
+
+  @Test
+  void a_declared_length_takes_no_memory_before_its_bytes_arrive() throws IOException {
+    Inbox inbox = new Inbox(into -> into.putInt(MAX_FRAME).put(new byte[3]).position(), MAX_FRAME);
+
+    inbox.read(frame -> {});
+
+    assertEquals(14, inbox.bufferedBytes());
   }
 }

@@ -60,7 +60,9 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--host", description = "The address to listen on (default: ${DEFAULT-VALUE}).")
   private String host = "127.0.0.1";
 
-  @Option(names = "--insecure", description = "Allows another address than loopback without TLS.")
+  @Option(
+      names = "--insecure",
+      description = "Allows another address than loopback without TLS or a secret.")
   private boolean insecure;
 
   @Option(
@@ -72,6 +74,9 @@ final class NodeCommand implements Callable<Integer> {
 
   @Option(names = "--rack", description = "Where the node stands, for spreading replicas.")
   private String rack = "";
+
+  @Option(names = "--client-port", description = "The port for clients (default: a free one).")
+  private int clientPort;
 
   @Option(names = "--kafka", description = "The port for Kafka's clients (default: none).")
   private int kafka;
@@ -157,7 +162,13 @@ final class NodeCommand implements Callable<Integer> {
     own.put("tidemark.broker.rack", rack);
     own.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
     own.put("akka.remote.artery.canonical.port", checkPort());
-    own.put("akka.remote.artery.canonical.hostname", checkHost());
+    own.put("akka.remote.artery.canonical.hostname", host);
+    if (insecure) {
+      own.put("tidemark.security.insecure", true);
+    }
+    if (clientPort != 0) {
+      own.put("tidemark.ports.client", clientPort);
+    }
     if (kafka != 0) {
       own.put("tidemark.kafka.port", kafka);
       own.put("tidemark.kafka.host", host);
@@ -177,7 +188,9 @@ final class NodeCommand implements Callable<Integer> {
       Tidemark.checkSettings(resolved);
       return resolved;
     } catch (ConfigException | IllegalArgumentException e) {
-      throw wrong(e.getMessage());
+      throw wrong(
+          e.getMessage()
+              .replace("set tidemark.security.insecure = on", "give --insecure to allow it"));
     }
   }
 
@@ -208,17 +221,6 @@ final class NodeCommand implements Callable<Integer> {
               .formatted(host, port, e.getMessage()),
           e);
     }
-  }
-
-  private String checkHost() {
-    if (!host.equals("127.0.0.1") && !host.equals("localhost") && !insecure) {
-      throw wrong(
-          "--host "
-              + host
-              + ": everybody who can reach that address can read and write all data; give --insecure"
-              + " to allow it");
-    }
-    return host;
   }
 
   private void checkSeed(String seed) {

@@ -62,7 +62,7 @@ final class KillCluster implements AutoCloseable {
   }
 
   List<String> addresses() {
-    return nodes.addresses();
+    return nodes.clientAddresses();
   }
 
   void awaitNodes() throws Exception {

@@ -11,7 +11,6 @@ import akka.stream.javadsl.RunnableGraph;
 import akka.stream.javadsl.Sink;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cli.local.ProcessCluster;
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.CommittableMessage;
 import io.tidemark.client.CommittableOffset;
 import io.tidemark.client.CommittableOffsetBatch;
@@ -78,7 +77,7 @@ final class MemberMain {
             ConfigFactory.parseResources("tidemark-client.conf")
                 .withFallback(ConfigFactory.load())
                 .resolve());
-    this.client = new TidemarkClient(system, new ClusterNodes(system, brokers));
+    this.client = TidemarkClient.connect(system, brokers);
   }
 
   /**

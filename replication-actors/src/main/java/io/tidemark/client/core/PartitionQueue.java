@@ -335,7 +335,7 @@ final class PartitionQueue {
     while (!inFlight.isEmpty() && inFlight.peek().createdAt <= oldest) {
       fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, timedOut(), out);
     }
-    giveUpWaiting(oldest, timedOut(), out);
+    giveUpWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
     boolean lost = false;
     for (Iterator<OutgoingBatch> all = inFlight.iterator(); all.hasNext() && !lost; ) {
       OutgoingBatch batch = all.next();
@@ -367,14 +367,12 @@ final class PartitionQueue {
     while (!inFlight.isEmpty()) {
       fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, reason, out);
     }
-    giveUpWaiting(Long.MAX_VALUE, reason, out);
+    giveUpWaiting(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
   }
 
-  private void giveUpWaiting(long oldest, String reason, List<ProducerEffect> out) {
+  void giveUpWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
     while (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
-      out.add(
-          new Failed(
-              waiting.poll().settle(), ErrorCode.REQUEST_TIMED_OUT, partition, false, reason));
+      out.add(new Failed(waiting.poll().settle(), error, partition, false, reason));
     }
   }
 

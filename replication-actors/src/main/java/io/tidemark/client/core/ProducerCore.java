@@ -260,6 +260,16 @@ public final class ProducerCore {
     }
   }
 
+  /** Fails the records that are not sent yet, because the client is not authorized. */
+  public List<ProducerEffect> denied(ErrorCode error, String reason) {
+    List<ProducerEffect> out = new ArrayList<>();
+    giveUpEarly(Long.MAX_VALUE, error, reason, out);
+    queues.forEach(queue -> queue.giveUpWaiting(Long.MAX_VALUE, error, reason, out));
+    withoutId.clear();
+    flushes.settle(out);
+    return out;
+  }
+
   /** Fails all unacknowledged records, because the producer has ended. */
   public List<ProducerEffect> giveUp(String reason) {
     List<ProducerEffect> out = new ArrayList<>();

@@ -4,6 +4,7 @@ import static io.tidemark.cli.local.Answers.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.cli.bench.NodeCounters.Counts;
+import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.cli.local.Directories;
 import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
@@ -13,6 +14,7 @@ import io.tidemark.client.TopicDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,15 +35,17 @@ final class BenchCluster {
   private final Path dir;
   private final Progress progress;
   private final NodeProcesses nodes;
+  private final ClusterSecurity security;
   private final Thread cleaner = new Thread(this::cleanUp, "bench-clean-up");
   private final AtomicBoolean cleaned = new AtomicBoolean();
   private ProcessCluster cluster;
   private int questions;
 
   private BenchCluster(ClusterOptions options, List<String> settings, Progress progress)
-      throws IOException {
+      throws IOException, GeneralSecurityException {
     this.progress = progress;
     this.dir = Files.createTempDirectory(options.parent(), "tidemark-bench");
+    this.security = new ClusterSecurity(options.security(), dir);
     this.nodes =
         new NodeProcesses(
             dir,
@@ -60,7 +64,8 @@ final class BenchCluster {
     BenchCluster bench = new BenchCluster(options, settings, progress);
     Runtime.getRuntime().addShutdownHook(bench.cleaner);
     try {
-      bench.cluster = new ProcessCluster(bench.nodes, progress);
+      bench.cluster =
+          new ProcessCluster(bench.nodes, progress, bench.security.ofClient(ClusterSecurity.ADMIN));
       bench.cluster.awaitNodes();
       return benchmark.run(bench);
     } catch (Exception e) {
@@ -80,6 +85,7 @@ final class BenchCluster {
     all.add("-Dtidemark.replication.flush=" + options.flush());
     all.add("-Dtidemark.storage.metrics=" + NodeCounters.class.getName());
     all.add("-D" + NodeCounters.FILE + "=" + countersOf(id));
+    all.addAll(security.nodeOptions());
     all.addAll(settings);
     all.addAll(options.nodeOptions());
     return all;

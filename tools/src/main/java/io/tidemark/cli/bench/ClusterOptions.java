@@ -1,10 +1,12 @@
 package io.tidemark.cli.bench;
 
+import io.tidemark.cli.local.ClusterSecurity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -55,6 +57,12 @@ final class ClusterOptions {
               + " --node-option=-Dtidemark.journal.each-commit.writers=4.")
   private List<String> nodeOptions = new ArrayList<>();
 
+  @Option(
+      names = "--security",
+      paramLabel = "MODE",
+      description = "none, secret or tls; the last two with ACLs on (default: ${DEFAULT-VALUE}).")
+  private String security = "none";
+
   @Option(names = "--json", description = "Ends with one line of JSON.")
   private boolean json;
 
@@ -63,6 +71,9 @@ final class ClusterOptions {
     require(
         flush.equals("each-commit") || flush.equals("os"),
         "--flush " + flush + "; allowed: each-commit, os");
+    require(
+        List.of("none", "secret", "tls").contains(security),
+        "--security " + security + "; allowed: none, secret, tls");
     require("--runs", runs, 1, MAX_RUNS);
     require(
         directory == null || Files.isDirectory(directory) && Files.isWritable(directory),
@@ -96,6 +107,11 @@ final class ClusterOptions {
 
   void addTo(Map<String, Object> parameters) {
     parameters.put("flush", flush);
+    parameters.put("security", security);
+  }
+
+  ClusterSecurity.Mode security() {
+    return ClusterSecurity.Mode.valueOf(security.toUpperCase(Locale.ROOT));
   }
 
   String name() {

@@ -1,5 +1,6 @@
 package io.tidemark.cli.local;
 
+import io.tidemark.channel.Port;
 import io.tidemark.cluster.FreePorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -13,6 +14,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * The nodes of a cluster as processes on the loopback address, each with a directory of its own.
@@ -39,6 +41,7 @@ public final class NodeProcesses implements AutoCloseable {
   private final Path dir;
   private final Launch launch;
   private final List<String> addresses;
+  private final List<Integer> ports;
 
   /** Those that should run. */
   private final Map<Integer, Process> processes = new HashMap<>();
@@ -48,7 +51,19 @@ public final class NodeProcesses implements AutoCloseable {
   public NodeProcesses(Path dir, int count, Launch launch) {
     this.dir = dir;
     this.launch = launch;
-    this.addresses = FreePorts.find(count).stream().map(port -> "127.0.0.1:" + port).toList();
+    this.ports = FreePorts.find(count * (1 + Port.values().length));
+    this.addresses = ports.stream().limit(count).map(port -> "127.0.0.1:" + port).toList();
+  }
+
+  /** One of a node's ports beside its actor system's. */
+  public int portOf(int id, Port port) {
+    return ports.get(count() * (1 + port.ordinal()) + id - 1);
+  }
+
+  public List<String> clientAddresses() {
+    return IntStream.rangeClosed(1, count())
+        .mapToObj(id -> "127.0.0.1:" + portOf(id, Port.CLIENT))
+        .toList();
   }
 
   public List<String> addresses() {
@@ -75,6 +90,9 @@ public final class NodeProcesses implements AutoCloseable {
     String address = addresses.get(id - 1);
     Path home = Files.createDirectories(homeOf(id));
     List<String> command = new ArrayList<>(launch.java());
+    for (Port port : Port.values()) {
+      command.add("-D" + port.setting() + "=" + portOf(id, port));
+    }
     command.addAll(launch.jvm().apply(id));
     command.addAll(
         List.of(

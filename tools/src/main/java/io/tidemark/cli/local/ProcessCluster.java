@@ -2,8 +2,8 @@ package io.tidemark.cli.local;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
@@ -34,6 +34,12 @@ public final class ProcessCluster {
 
   /** Starts the nodes. */
   public ProcessCluster(NodeProcesses nodes, Progress progress) throws IOException {
+    this(nodes, progress, ConfigFactory.empty());
+  }
+
+  /** The same with further settings of the client. */
+  public ProcessCluster(NodeProcesses nodes, Progress progress, Config settings)
+      throws IOException {
     this.nodes = nodes;
     this.progress = progress;
     nodes.startAll();
@@ -41,10 +47,11 @@ public final class ProcessCluster {
         ActorSystem.create(
             Behaviors.empty(),
             SYSTEM,
-            ConfigFactory.parseResources("tidemark-client.conf")
+            settings
+                .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
                 .withFallback(ConfigFactory.load())
                 .resolve());
-    this.client = new TidemarkClient(system, new ClusterNodes(system, nodes.addresses()));
+    this.client = TidemarkClient.connect(system, nodes.clientAddresses());
   }
 
   public TidemarkClient client() {

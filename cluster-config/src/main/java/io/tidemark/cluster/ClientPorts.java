@@ -1,0 +1,54 @@
+package io.tidemark.cluster;
+
+import akka.actor.typed.ActorSystem;
+import com.typesafe.config.Config;
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.broker.ClientPort;
+import io.tidemark.channel.Connections;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.channel.Listener;
+import io.tidemark.channel.Port;
+import io.tidemark.security.Quotas;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletionStage;
+
+/** A node's ports for clients: Tidemark's own, and that for Kafka's clients if it is on. */
+final class ClientPorts {
+  private final Config config;
+  private final Connections connections;
+  private final Listener own;
+  private final Optional<ClientPort> kafka;
+
+  /** Listens, but answers nothing yet. */
+  ClientPorts(ActorSystem<?> system) {
+    this.config = system.settings().config();
+    this.connections = Connections.get(system);
+    this.own = connections.listen(Port.CLIENT);
+    this.kafka =
+        ServiceLoader.load(ClientPort.Provider.class, ClientPorts.class.getClassLoader()).stream()
+            .flatMap(it -> it.get().open(config).stream())
+            .findFirst();
+    kafka.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
+  }
+
+  int port() {
+    return own.number();
+  }
+
+  /** Empty when there is no such port. */
+  String kafkaAddress() {
+    return kafka.map(ClientPort::address).orElse("");
+  }
+
+  /**
+   * @param ready connections are accepted when it has completed
+   */
+  void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
+    Quotas quotas = new Quotas(config);
+    ClientRequests requests =
+        new ClientRequests(brokerId, broker, quotas, DataChannels.largestMessage(config));
+    ready.thenRun(() -> connections.serveClients(own, requests));
+    kafka.ifPresent(it -> ready.thenRun(it.prepare(brokerId, broker, quotas)));
+  }
+}

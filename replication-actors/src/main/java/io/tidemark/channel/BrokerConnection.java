@@ -1,0 +1,140 @@
+package io.tidemark.channel;
+
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.ClientMessages;
+import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.WireMessages;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A client's connection to the client port of one broker. Requests wait in order until it is open.
+ * An answer reaches only the request with its number. Thread-safe.
+ */
+public final class BrokerConnection {
+  /** Longer than a broker takes for any answer. */
+  private static final long ANSWER_NANOS = 60_000_000_000L;
+
+  private static final int MAX_FRAME_BYTES = 1 << 30;
+
+  /**
+   * @param type of the answer
+   */
+  private record Call(Class<?> type, long sentAt, CompletableFuture<Object> answer) {}
+
+  private final Map<Integer, Call> calls = new ConcurrentHashMap<>();
+  private final AtomicInteger numbers = new AtomicInteger();
+
+  /** For at most the time of a look-up in the DNS and a greeting. */
+  private final List<Frames.Frame> waiting = new ArrayList<>();
+
+  private volatile Connection open;
+  private volatile IOException failure;
+  private volatile long failedAt;
+
+  /** Blocks while the host's name is resolved. */
+  public void connect(Connections connections, String host, int port) {
+    try {
+      Connections.Target target =
+          new Connections.Target(Port.CLIENT, new InetSocketAddress(host, port), "");
+      Connection connection = connections.connect(target, it -> opened(it, connections.dataLoop()));
+      connection
+          .closed()
+          .thenAccept(
+              reason ->
+                  failed(
+                      open == null && connection.wasConnected()
+                          ? "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login"
+                              .formatted(reason)
+                          : reason));
+    } catch (IOException | RuntimeException e) {
+      failed(e.toString());
+    }
+  }
+
+  private synchronized void opened(Connection connection, ChannelLoop loop) {
+    connection.open(loop, new Answers(), MAX_FRAME_BYTES);
+    waiting.forEach(connection::send);
+    waiting.clear();
+    open = connection;
+  }
+
+  private void failed(String reason) {
+    failedAt = System.nanoTime();
+    failure = new IOException(reason);
+    calls.keySet().forEach(number -> fail(number, failure));
+  }
+
+  private void fail(int number, IOException reason) {
+    Call call = calls.remove(number);
+    if (call != null) {
+      call.answer().completeExceptionally(reason);
+    }
+  }
+
+  /** Returns whether it ended at least so long ago. It never opens again. */
+  public boolean hasFailedFor(long nanos) {
+    return failure != null && System.nanoTime() - failedAt >= nanos;
+  }
+
+  /** Completes with a {@link ReplicaMessage.Reply}, or with an {@link IOException}. */
+  public CompletableFuture<Object> ask(ReplicaMessage.Ask ask) {
+    int number = numbers.incrementAndGet();
+    return send(number, ReplicaMessage.Reply.class, Frames.call(number, ask));
+  }
+
+  /** Completes with the answer, or with an {@link IOException}. */
+  public CompletableFuture<Object> ask(BrokerMessage request) {
+    int number = numbers.incrementAndGet();
+    ClientMessages.Kind<?, ?> kind = ClientMessages.kindOf(request);
+    return send(number, kind.answer(), Frames.call(number, kind, request));
+  }
+
+  private CompletableFuture<Object> send(int number, Class<?> type, Frames.Frame frame) {
+    Call call = new Call(type, System.nanoTime(), new CompletableFuture<>());
+    calls.put(number, call);
+    if (failure != null) {
+      fail(number, failure);
+    } else if (open != null || !hold(frame)) {
+      open.send(frame);
+    }
+    return call.answer();
+  }
+
+  private synchronized boolean hold(Frames.Frame frame) {
+    return open == null && waiting.add(frame);
+  }
+
+  private final class Answers implements Connection.Handler {
+    @Override
+    public void received(byte kind, ByteBuffer body) {
+      int number = body.getInt();
+      Call call = calls.get(number);
+      if (call != null) {
+        Object answer =
+            ClientMessages.isData(kind)
+                ? WireMessages.read(kind, body, ClientMessages.NO_REFS)
+                : ClientMessages.read(call.type(), body);
+        call.answer().complete(call.type().cast(answer));
+        calls.remove(number);
+      }
+    }
+
+    @Override
+    public void tick(long now) {
+      calls.forEach(
+          (number, call) -> {
+            if (now - call.sentAt() > ANSWER_NANOS) {
+              fail(number, new IOException("no answer within a minute"));
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.tidemark.channel;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds the memory of all connections of the client port. Thread-safe.
+ *
+ * <p>The broker frees the memory of a request when it answers, so waiting helps: the port reads
+ * nothing while there are too many. Only a client frees incomplete requests and unread answers.
+ * When they take too much, the principal that holds most loses a connection.
+ */
+final class ClientMemory {
+  /** A connection. */
+  interface Holder {
+    String principal();
+
+    /** 0 when it is closed. */
+    long bufferedBytes();
+
+    void evict();
+  }
+
+  private final long limit;
+  private final AtomicLong requestBytes = new AtomicLong();
+
+  /** As last seen, without those that held nothing. */
+  private final Map<Holder, Long> buffered = new HashMap<>();
+
+  private long bufferedBytes;
+
+  /**
+   * @param limit for requests, and again for buffers
+   */
+  ClientMemory(long limit) {
+    this.limit = limit;
+  }
+
+  void addRequests(long bytes) {
+    requestBytes.addAndGet(bytes);
+  }
+
+  boolean acceptsRequests() {
+    return requestBytes.get() < limit;
+  }
+
+  synchronized void buffersChanged(Holder holder) {
+    update(holder);
+    if (bufferedBytes > limit) {
+      List.copyOf(buffered.keySet()).forEach(this::update);
+    }
+    while (bufferedBytes > limit) {
+      Holder largest = largest();
+      largest.evict();
+      update(largest);
+    }
+  }
+
+  private void update(Holder holder) {
+    long now = holder.bufferedBytes();
+    Long before = now == 0 ? buffered.remove(holder) : buffered.put(holder, now);
+    bufferedBytes += now - (before == null ? 0 : before);
+  }
+
+  private Holder largest() {
+    Map<String, Long> byPrincipal = new HashMap<>();
+    buffered.forEach((holder, bytes) -> byPrincipal.merge(holder.principal(), bytes, Long::sum));
+    return Collections.max(
+        buffered.keySet(),
+        Comparator.<Holder>comparingLong(it -> byPrincipal.get(it.principal()))
+            .thenComparingLong(buffered::get));
+  }
+}

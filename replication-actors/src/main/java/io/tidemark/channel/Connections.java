@@ -1,0 +1,150 @@
+package io.tidemark.channel;
+
+import akka.actor.Address;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import com.typesafe.config.Config;
+import io.tidemark.security.ConnectionLimits;
+import io.tidemark.security.RareLog;
+import io.tidemark.security.SecuritySettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the ports and connections of an actor system, and closes them when it ends. Greetings have
+ * a thread of their own, so that strangers and TLS handshakes never delay records.
+ */
+public final class Connections implements Extension {
+  private static final class Id extends ExtensionId<Connections> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public Connections createExtension(ActorSystem<?> system) {
+      try {
+        return new Connections(system);
+      } catch (IOException e) {
+        throw new UncheckedIOException("cannot create the selectors for connections", e);
+      }
+    }
+  }
+
+  /**
+   * Whom to call.
+   *
+   * @param node the address of the expected actor system; empty for any
+   */
+  public record Target(Port port, InetSocketAddress address, String node) {}
+
+  private final RareLog log = new RareLog(LoggerFactory.getLogger(Connections.class));
+  private final Config config;
+  private final Address self;
+  private final Credentials own;
+  private final ChannelLoop greeter;
+  private final ChannelLoop data;
+
+  /** Returns the instance of the actor system, and creates it at the first call. */
+  public static Connections get(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  private Connections(ActorSystem<?> system) throws IOException {
+    ExtendedActorSystem classic = (ExtendedActorSystem) Adapter.toClassic(system);
+    this.config = system.settings().config();
+    this.self = system.address();
+    SecuritySettings settings = SecuritySettings.from(config);
+    this.own =
+        new Credentials(
+            self.toString(), settings, settings.tls() ? new Certificates(classic) : null);
+    this.greeter = new ChannelLoop(classic.threadFactory(), "tidemark-greetings");
+    classic.registerOnTermination(greeter::close);
+    this.data = new ChannelLoop(classic.threadFactory(), "tidemark-data");
+    classic.registerOnTermination(data::close);
+  }
+
+  /**
+   * @throws IllegalArgumentException with the path, the value and the allowed values
+   */
+  public static void checkSettings(Config config) {
+    for (Port port : Port.values()) {
+      port.number(config);
+    }
+    maximum(config);
+  }
+
+  private static ConnectionLimits.Maximum maximum(Config config) {
+    return ConnectionLimits.Maximum.from(config, "tidemark.security");
+  }
+
+  /**
+   * Binds a port. The host is the transport's {@code bind.hostname}, because others may reach the
+   * node at an address that its machine does not have.
+   *
+   * @throws IllegalStateException when the port is in use, or the host is not this machine
+   */
+  public Listener listen(Port port) {
+    String bind = config.getString("akka.remote.artery.bind.hostname");
+    String host = bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
+    InetSocketAddress address = new InetSocketAddress(host, port.number(config));
+    try {
+      return new Listener(port, address, greeter, own, maximum(config));
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "cannot listen on %s:%d: %s; stop what uses it, or set another %s"
+              .formatted(host, address.getPort(), e.getMessage(), port.setting()),
+          e);
+    }
+  }
+
+  /**
+   * Starts to connect. If that fails, the returned connection closes.
+   *
+   * @param opened gets the connection when both sides have authenticated. It must end the greeting
+   *     before it returns
+   * @throws IOException when the process has no socket left
+   */
+  public Connection connect(Target target, Consumer<Connection> opened) throws IOException {
+    Connection connection =
+        new Connection(
+            SocketChannel.open(),
+            own.certificates() == null ? null : own.certificates().calling(target.address()),
+            fault ->
+                log.warn(
+                    () ->
+                        "Connection to the %s port at %s: %s; it is retried"
+                            .formatted(target.port(), target.address(), fault)));
+    CallerGreeting greeting = new CallerGreeting(connection, own, target, opened);
+    // If the loop ends before it runs the task, it closes the socket.
+    connection.join(greeter);
+    greeter.schedule(0, () -> connection.greet(greeting, target.address()));
+    return connection;
+  }
+
+  /** Starts to answer the clients that connect to the listener. */
+  public void serveClients(Listener listener, ClientService service) {
+    int frameBytes = DataChannels.frameBytes(config);
+    ClientMemory memory =
+        new ClientMemory(Math.max(2L * frameBytes, Runtime.getRuntime().maxMemory() / 8));
+    listener.accept(
+        (connection, principal) -> {
+          ClientConnection client = new ClientConnection(connection, principal, service, memory);
+          connection.open(data, client, frameBytes);
+          connection.closed().thenRun(client::progressed);
+        });
+  }
+
+  /** Runs a short task on the thread of the greetings, unless the actor system has ended. */
+  public void schedule(long delayNanos, Runnable task) {
+    greeter.schedule(delayNanos, task);
+  }
+
+  ChannelLoop dataLoop() {
+    return data;
+  }
+}

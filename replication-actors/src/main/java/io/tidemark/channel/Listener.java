@@ -1,0 +1,107 @@
+package io.tidemark.channel;
+
+import io.tidemark.security.ConnectionLimits;
+import io.tidemark.security.RareLog;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+
+/** One open port. It limits its connections, and passes on only those that have authenticated. */
+public final class Listener implements ChannelLoop.Selectable {
+  private static final int BACKLOG = 1_024;
+
+  /** After a failure, which often lasts: no file handles are left. */
+  private static final long PAUSE_NANOS = 100_000_000;
+
+  private final RareLog log = new RareLog(LoggerFactory.getLogger(Listener.class));
+  private final Port port;
+  private final ChannelLoop loop;
+  private final Credentials own;
+  private final ConnectionLimits<Connection> limits;
+  private final ServerSocketChannel server;
+  private final SelectionKey key;
+  private volatile BiConsumer<Connection, String> opened;
+
+  Listener(
+      Port port,
+      InetSocketAddress address,
+      ChannelLoop loop,
+      Credentials own,
+      ConnectionLimits.Maximum maximum)
+      throws IOException {
+    this.port = port;
+    this.loop = loop;
+    this.own = own;
+    this.limits = new ConnectionLimits<>(maximum);
+    this.server = ServerSocketChannel.open();
+    try {
+      server.bind(address, BACKLOG);
+      this.key = loop.register(server, this);
+    } catch (IOException e) {
+      server.close();
+      throw e;
+    }
+  }
+
+  /** The port's number. */
+  public int number() {
+    return server.socket().getLocalPort();
+  }
+
+  /**
+   * Starts to accept connections.
+   *
+   * @param receiver gets each connection with the address of its node, or the name of its client.
+   *     It must end the greeting before it returns
+   */
+  public void accept(BiConsumer<Connection, String> receiver) {
+    opened = receiver;
+    key.interestOps(SelectionKey.OP_ACCEPT);
+    loop.wakeUp();
+  }
+
+  @Override
+  public void ready(SelectionKey selected, long now) {
+    try {
+      SocketChannel socket = server.accept();
+      if (socket != null) {
+        greet(socket, (InetSocketAddress) socket.getRemoteAddress());
+      }
+    } catch (IOException e) {
+      log.warn(() -> "The %s port cannot accept a connection; retrying: %s".formatted(port, e));
+      key.interestOps(0);
+      loop.schedule(PAUSE_NANOS, () -> accept(opened));
+    }
+  }
+
+  private void greet(SocketChannel socket, InetSocketAddress peer) {
+    Connection connection =
+        new Connection(
+            socket,
+            own.certificates() == null ? null : own.certificates().accepting(peer),
+            fault ->
+                log.warn(
+                    () -> "Connection from %s to the %s port: %s".formatted(peer, port, fault)));
+    Optional<Connection> surplus = limits.add(connection, peer.getAddress());
+    connection.closed().thenRun(() -> limits.remove(connection));
+    Consumer<String> authenticated =
+        caller -> {
+          limits.authenticated(connection);
+          opened.accept(connection, caller);
+        };
+    connection.join(loop);
+    connection.greet(new ListenerGreeting(connection, own, port, authenticated), null);
+    surplus.ifPresent(it -> it.fail("too many connections; see tidemark.security.max-connections"));
+  }
+
+  @Override
+  public void close(String reason) {
+    ChannelLoop.closeQuietly(server);
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidemark.channel;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.wire.ReplicaMessage.Data;
+import io.tidemark.wire.WireMessages;
+import java.nio.BufferOverflowException;
+import java.nio.ByteBuffer;
+import java.util.function.BiConsumer;
+
+/**
+ * An open data connection to another node. It turns messages into frames, and frames into messages.
+ */
+final class NodeConnection implements Connection.Handler {
+  private final Connection connection;
+  private final RefNumbers refs;
+  private final int maxFrameBytes;
+  private final BiConsumer<ActorRef<Object>, Data> receiver;
+
+  /**
+   * @param receiver gets each message with the actor that it is addressed to
+   */
+  NodeConnection(
+      Connection connection,
+      RefNumbers refs,
+      int maxFrameBytes,
+      BiConsumer<ActorRef<Object>, Data> receiver) {
+    this.connection = connection;
+    this.refs = refs;
+    this.maxFrameBytes = maxFrameBytes;
+    this.receiver = receiver;
+  }
+
+  /** Returns false when the message must be sent another way. */
+  boolean send(ActorRef<?> to, Data message) {
+    Frames.Frame frame;
+    try {
+      frame =
+          Frames.of(
+              WireMessages.kindOf(message),
+              head -> {
+                refs.put(head, to);
+                WireMessages.writeHead(message, head, refs);
+              },
+              WireMessages.tailOf(message));
+    } catch (BufferOverflowException e) {
+      return false;
+    }
+    if (frame.bytes() - Frames.LENGTH_BYTES > maxFrameBytes) {
+      return false;
+    }
+    connection.send(frame);
+    if (refs.isFull()) {
+      connection.close("it has used " + RefNumbers.MAX + " actor refs and is replaced");
+    }
+    return true;
+  }
+
+  @Override
+  public void received(byte kind, ByteBuffer body) {
+    if (kind == Frames.REF) {
+      refs.heard(body);
+    } else {
+      receiver.accept(refs.get(body), WireMessages.read(kind, body, refs));
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.client;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Manages the rules that say what each client may do. {@link TidemarkAdmin#acls} returns it.
+ * Brokers apply a change a moment after its call has completed. All calls fail with {@link
+ * TopicFailure}.
+ */
+public final class AclAdmin {
+  private final TidemarkClient client;
+
+  AclAdmin(TidemarkClient client) {
+    this.client = client;
+  }
+
+  /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
+  public CompletionStage<Void> create(List<Acl> acls) {
+    return ask(new ControllerRequest.AlterAcls(acls, List.of())).thenApply(done -> null);
+  }
+
+  /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
+  public CompletionStage<Void> delete(List<Acl> acls) {
+    return ask(new ControllerRequest.AlterAcls(List.of(), acls)).thenApply(done -> null);
+  }
+
+  /** All rules, sorted by principal. */
+  public CompletionStage<List<Acl>> list() {
+    return list(new ArrayList<>());
+  }
+
+  private CompletionStage<List<Acl>> list(List<Acl> known) {
+    Acl after = known.isEmpty() ? null : known.get(known.size() - 1);
+    return ask(new ControllerRequest.ListAcls(after))
+        .thenCompose(
+            response -> {
+              List<Acl> page = ((ControllerResponse.AclsListed) response).acls();
+              known.addAll(page);
+              return page.size() < Acl.MAX_PER_MESSAGE
+                  ? CompletableFuture.completedFuture(known)
+                  : list(known);
+            });
+  }
+
+  private CompletionStage<ControllerResponse> ask(ControllerRequest request) {
+    return client
+        .ask(null, request)
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw TidemarkClient.failure(null, response);
+              }
+              return response;
+            });
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.request;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.Request;
+import io.tidemark.security.RareLog;
+import java.util.EnumSet;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs who has created, changed or deleted something, to the logger {@code io.tidemark.audit}. */
+final class AuditLog {
+  private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.audit");
+  private static final Set<Operation> CHANGES =
+      EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
+
+  private final RareLog denials = new RareLog(LOG);
+
+  static boolean covers(Access access) {
+    return CHANGES.contains(access.operation());
+  }
+
+  /**
+   * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
+   */
+  void answered(Caller caller, Access access, Request<?> request, ErrorCode error) {
+    if (error == ErrorCode.NONE
+        || error == ErrorCode.REQUEST_TIMED_OUT
+        || error == ErrorCode.NOT_CONTROLLER
+        || error == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+      LOG.info(
+          RareLog.oneLine(
+              "%s: %s: %s: %s"
+                  .formatted(
+                      nameOf(caller), access, error == ErrorCode.NONE ? "done" : error, request)));
+    }
+  }
+
+  void denied(Caller caller, Access access) {
+    denials.warn(() -> "%s: %s: denied".formatted(nameOf(caller), access));
+  }
+
+  private static String nameOf(Caller caller) {
+    return switch (caller.kind()) {
+      case APPLICATION -> "The application";
+      case NODE -> "The node at " + caller.host();
+      case CLIENT -> caller.user() + " at " + caller.host();
+    };
+  }
+}

@@ -1,0 +1,110 @@
+package io.tidemark.cli.local;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.Acl;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** Fresh secrets or certificates for a local cluster and its clients. With either, ACLs are on. */
+public final class ClusterSecurity {
+  /** A client that may do everything. */
+  public static final String ADMIN = "admin";
+
+  /** A client that may connect, and has no ACL at first. */
+  public static final String GUEST = "guest";
+
+  private static final String NODE = "node";
+  private static final String PATH = "tidemark.security.";
+
+  /** How nodes and clients authenticate. */
+  public enum Mode {
+    NONE,
+    SECRET,
+    TLS
+  }
+
+  private final Mode mode;
+  private final Path dir;
+  private final Map<String, String> secrets = new HashMap<>();
+  private final CertificateAuthority authority;
+
+  /**
+   * @param dir for the certificates
+   */
+  public ClusterSecurity(Mode mode, Path dir) throws IOException, GeneralSecurityException {
+    this.mode = mode;
+    this.dir = dir;
+    this.authority = mode == Mode.TLS ? new CertificateAuthority() : null;
+    List.of(NODE, ADMIN, GUEST).forEach(name -> secrets.put(name, UUID.randomUUID().toString()));
+    if (authority != null) {
+      issueCertificates();
+    }
+  }
+
+  /** Replaces all keys and certificates. Returns the serial number of the nodes' certificate. */
+  public long issueCertificates() throws IOException, GeneralSecurityException {
+    for (String client : List.of(ADMIN, GUEST)) {
+      // Artery takes a certificate for a node's if the two have any name in common.
+      authority.issue(dir.resolve(client), "CN=" + client, "127.0.0.2");
+    }
+    return authority.issue(dir.resolve(NODE), "CN=" + NODE, "127.0.0.1");
+  }
+
+  public Mode mode() {
+    return mode;
+  }
+
+  /** The name of a client in ACLs. */
+  public String principalOf(String client) {
+    return Acl.USER + (mode == Mode.TLS ? "CN=" : "") + client;
+  }
+
+  /** The settings of a node; the elements of a list have numbers. */
+  public Map<String, String> ofNode() {
+    Map<String, String> settings =
+        new HashMap<>(
+            switch (mode) {
+              case NONE -> Map.of();
+              case SECRET ->
+                  Map.of(
+                      PATH + "secret",
+                      secrets.get(NODE),
+                      PATH + "users.0",
+                      loginOf(ADMIN),
+                      PATH + "users.1",
+                      loginOf(GUEST));
+              case TLS -> CertificateAuthority.settingsFor(dir.resolve(NODE));
+            });
+    settings.put(PATH + "authorization", mode == Mode.NONE ? "off" : "on");
+    settings.put(PATH + "super-users.0", principalOf(ADMIN));
+    return settings;
+  }
+
+  /** The same as options of a JVM. */
+  public List<String> nodeOptions() {
+    return ofNode().entrySet().stream()
+        .map(it -> "-D" + it.getKey() + "=" + it.getValue())
+        .toList();
+  }
+
+  /**
+   * @param client {@link #ADMIN} or {@link #GUEST}
+   */
+  public Config ofClient(String client) {
+    return switch (mode) {
+      case NONE -> ConfigFactory.empty();
+      case SECRET -> ConfigFactory.parseMap(Map.of(PATH + "login", loginOf(client)));
+      case TLS -> ConfigFactory.parseMap(CertificateAuthority.settingsFor(dir.resolve(client)));
+    };
+  }
+
+  private String loginOf(String client) {
+    return client + ":" + secrets.get(client);
+  }
+}

@@ -1,0 +1,199 @@
+package io.tidemark.channel;
+
+import static io.tidemark.cluster.NumberedRecords.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cli.local.CertificateAuthority;
+import io.tidemark.security.ConnectionLimits;
+import io.tidemark.security.SecuritySettings;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Greetings between the two ends of real sockets. It is here for the certificate authority. */
+@Timeout(120)
+class AuthenticationTest {
+  private static final String NODE = "akka://a@127.0.0.1:1";
+  private static final String SECRET =
+      "secret = of-the-nodes-0123456789, users = [\"alice:of-alice-0123456789\"]";
+  private static final List<ActorTestKit> KITS = new ArrayList<>();
+
+  private static ChannelLoop loop;
+  private static Credentials node;
+  private static Credentials client;
+  private static Credentials foreign;
+
+  private final BlockingQueue<ByteBuffer> echoes = new LinkedBlockingQueue<>();
+  private Connection connection;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    loop = new ChannelLoop(Thread::new, "test");
+    CertificateAuthority authority = new CertificateAuthority();
+    authority.issue(dir.resolve("node"), "CN=node", "127.0.0.1");
+    authority.issue(dir.resolve("client"), "CN=alice", "127.0.0.2");
+    new CertificateAuthority().issue(dir.resolve("foreign"), "CN=node", "127.0.0.1");
+    node = certified(dir.resolve("node"));
+    client = certified(dir.resolve("client"));
+    foreign = certified(dir.resolve("foreign"));
+  }
+
+  private static Credentials certified(Path keys) {
+    ActorTestKit kit =
+        ActorTestKit.create(ConfigFactory.parseMap(CertificateAuthority.settingsFor(keys)));
+    KITS.add(kit);
+    return new Credentials(
+        NODE,
+        SecuritySettings.from(kit.system().settings().config()),
+        new Certificates((ExtendedActorSystem) kit.system().classicSystem()));
+  }
+
+  private static Credentials with(String settings) {
+    return new Credentials(
+        NODE,
+        SecuritySettings.from(
+            ConfigFactory.load(ConfigFactory.parseString(settings).atPath("tidemark.security"))),
+        null);
+  }
+
+  private static Credentials claiming(String host, Credentials own) {
+    return new Credentials("akka://a@" + host + ":1", own.settings(), own.certificates());
+  }
+
+  @AfterAll
+  static void stop() {
+    loop.close();
+    KITS.forEach(ActorTestKit::shutdownTestKit);
+  }
+
+  /**
+   * Returns the caller's name as the listener sees it, or the reason for which one side has closed.
+   */
+  private String greet(Credentials from, Port port, Credentials to) throws IOException {
+    CompletableFuture<String> name = new CompletableFuture<>();
+    CompletableFuture<String> result = new CompletableFuture<>();
+    Listener listener =
+        new Listener(
+            port,
+            new InetSocketAddress("127.0.0.1", 0),
+            loop,
+            to,
+            new ConnectionLimits.Maximum(9, 9));
+    listener.accept(
+        (accepted, who) -> {
+          accepted.open(
+              loop, (kind, body) -> accepted.send(Frames.of(kind, head -> {}, body)), 1 << 20);
+          name.complete(who);
+        });
+    InetSocketAddress address = new InetSocketAddress("127.0.0.1", listener.number());
+    connection =
+        new Connection(
+            SocketChannel.open(),
+            from.certificates() == null ? null : from.certificates().calling(address),
+            fault -> {});
+    CallerGreeting greeting =
+        new CallerGreeting(
+            connection,
+            from,
+            new Connections.Target(port, address, ""),
+            opened -> {
+              opened.open(loop, (kind, body) -> echoes.add(body), 1 << 20);
+              result.complete(name.join());
+            });
+    connection.closed().thenAccept(reason -> result.complete("closed: " + reason));
+    connection.join(loop);
+    loop.schedule(0, () -> connection.greet(greeting, address));
+    // On a busy machine, the first handshake of a JVM can take longer than a greeting may.
+    return await(result).contains("no greeting within") ? greet(from, port, to) : result.join();
+  }
+
+  private void assertRefused(Credentials from, Port port, Credentials to) throws IOException {
+    String result = greet(from, port, to);
+    assertTrue(result.startsWith("closed: "), result);
+  }
+
+  @Test
+  void a_secret_admits_nodes_and_users_only_to_their_own_ports() throws IOException {
+    assertEquals(NODE, greet(with(SECRET), Port.DATA, with(SECRET)));
+    assertEquals(
+        "alice", greet(with("login = \"alice:of-alice-0123456789\""), Port.CLIENT, with(SECRET)));
+    assertRefused(with("login = \"bob:of-alice-0123456789\""), Port.CLIENT, with(SECRET));
+    assertRefused(with("login = \"alice:of-the-nodes-0123456789\""), Port.CLIENT, with(SECRET));
+    assertRefused(with("secret = of-alice-0123456789"), Port.DATA, with(SECRET));
+    assertRefused(with(""), Port.LIVENESS, with(SECRET));
+  }
+
+  @Test
+  void a_listener_must_prove_itself_too() throws IOException {
+    assertRefused(with(SECRET), Port.DATA, with(""));
+    assertRefused(client, Port.CLIENT, client);
+    assertRefused(client, Port.CLIENT, foreign);
+  }
+
+  @Test
+  void without_authentication_a_client_is_anonymous() throws IOException {
+    assertEquals("ANONYMOUS", greet(with(""), Port.CLIENT, with("")));
+  }
+
+  @Test
+  void a_certificate_admits_only_the_node_that_it_names() throws IOException {
+    assertEquals(NODE, greet(node, Port.LIVENESS, node));
+    assertEquals("CN=alice", greet(client, Port.CLIENT, node));
+    assertRefused(claiming("127.0.0.3", node), Port.DATA, node);
+    assertRefused(claiming("127.0.0.2", client), Port.DATA, node);
+    assertRefused(with(""), Port.DATA, node);
+  }
+
+  @Test
+  void a_wildcard_stands_for_one_label_and_never_for_an_address() throws IOException {
+    assertTrue(Certificates.matches(2, "*.shop.test", "A.shop.test"));
+    assertFalse(Certificates.matches(2, "*.shop.test", "a.b.shop.test"));
+    assertFalse(Certificates.matches(2, "*.0.0.1", "10.0.0.1"));
+    assertTrue(Certificates.matches(7, "0:0:0:0:0:0:0:1", "[::1]"));
+  }
+
+  @Test
+  void frames_arrive_whole_and_in_order_while_tls_changes_its_keys() throws Exception {
+    long seed = System.nanoTime();
+    Random random = new Random(seed);
+    greet(node, Port.DATA, node);
+    List<ByteBuffer> sent = new ArrayList<>();
+
+    for (int i = 0; i < 100; i++) {
+      byte[] bytes = new byte[random.nextInt(i % 10 == 0 ? 600_000 : 100)];
+      random.nextBytes(bytes);
+      sent.add(ByteBuffer.wrap(bytes));
+      connection.send(Frames.of((byte) 'x', bytes));
+      if (i % 7 == 0) {
+        connection.tls().begin();
+      }
+    }
+
+    assertEquals("TLSv1.3", connection.tls().session().getProtocol());
+    for (ByteBuffer each : sent) {
+      assertEquals(
+          each,
+          echoes.poll(60, TimeUnit.SECONDS),
+          () -> "seed " + seed + ": " + connection.closed().toCompletableFuture().getNow("open"));
+    }
+  }
+}
