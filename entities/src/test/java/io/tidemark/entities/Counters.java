@@ -1,0 +1,182 @@
+package io.tidemark.entities;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.RecipientRef;
+import akka.actor.typed.javadsl.AskPattern;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.MemberStatus;
+import akka.cluster.sharding.ShardRegion;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
+import akka.cluster.typed.Cluster;
+import akka.cluster.typed.ClusterSingleton;
+import akka.cluster.typed.SingletonActor;
+import akka.pattern.Patterns;
+import io.tidemark.cluster.Failover;
+import io.tidemark.cluster.Tidemark;
+import java.io.Serializable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/** Entities on the nodes of a test, which answer where they run. */
+final class Counters {
+  static final String SETTINGS =
+      """
+      include "entity-failover"
+      akka.actor.allow-java-serialization = on
+      akka.actor.warn-about-java-serializer-usage = off
+      """;
+
+  /** For tests without faults: a busy machine must not look like one. */
+  static final String PATIENT =
+      """
+      tidemark.controller.session-timeout = 20 s
+      akka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout = 20 s
+      akka.coordinated-shutdown.phases.cluster-exiting.timeout = 20 s
+      """;
+
+  private static final int ENTITIES = 20;
+
+  /** This one is a cluster singleton, and the others are sharded. */
+  private static final String SINGLETON = "entity-0";
+
+  private static final EntityTypeKey<Ask> KEY = EntityTypeKey.create(Ask.class, "counter");
+
+  /** All nodes are in this process, so one clock orders what they did. */
+  private static final ConcurrentLinkedQueue<Answer> ANSWERS = new ConcurrentLinkedQueue<>();
+
+  record Ask(ActorRef<Answer> replyTo) implements Serializable {}
+
+  record Answer(String entity, long node, long nanos, String thread) implements Serializable {}
+
+  private Counters() {}
+
+  private static Behavior<Ask> counter(String id) {
+    return Behaviors.receive(
+        (context, ask) -> {
+          Answer answer =
+              new Answer(
+                  id,
+                  uidOf(context.getSystem()),
+                  System.nanoTime(),
+                  Thread.currentThread().getName());
+          ANSWERS.add(answer);
+          ask.replyTo().tell(answer);
+          return Behaviors.same();
+        });
+  }
+
+  static long uidOf(ActorSystem<?> system) {
+    return Cluster.get(system).selfMember().uniqueAddress().longUid();
+  }
+
+  static void host(ActorSystem<?> node) {
+    ClusterSharding.get(node).init(Entity.of(KEY, context -> counter(context.getEntityId())));
+    refOf(node, SINGLETON);
+  }
+
+  private static RecipientRef<Ask> refOf(ActorSystem<?> node, String entity) {
+    return entity.equals(SINGLETON)
+        ? ClusterSingleton.get(node).init(SingletonActor.of(counter(SINGLETON), SINGLETON))
+        : ClusterSharding.get(node).entityRefFor(KEY, entity);
+  }
+
+  /** Asks until there is an answer, or for a minute. */
+  static Answer ask(ActorSystem<?> from, String entity) {
+    long until = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+    while (true) {
+      try {
+        return AskPattern.<Ask, Answer>ask(
+                refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler())
+            .toCompletableFuture()
+            .join();
+      } catch (CompletionException e) {
+        if (System.nanoTime() > until) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  static Map<String, Answer> askAll(ActorSystem<?> from) {
+    Map<String, Answer> answers = new HashMap<>();
+    IntStream.range(0, ENTITIES)
+        .mapToObj(i -> "entity-" + i)
+        .forEach(entity -> answers.put(entity, ask(from, entity)));
+    return answers;
+  }
+
+  /** Once another node has answered for an entity, the one that failed never does again. */
+  static void assertReplaced(long failed, long since) {
+    Map<String, Long> replaced = new HashMap<>();
+    List<Answer> inOrder = new ArrayList<>(ANSWERS);
+    inOrder.sort(Comparator.comparingLong(Answer::nanos));
+    for (Answer answer : inOrder) {
+      if (answer.node() != failed && answer.nanos() - since > 0) {
+        replaced.putIfAbsent(answer.entity(), answer.node());
+      } else if (answer.node() == failed) {
+        assertFalse(replaced.containsKey(answer.entity()), answer + " after " + replaced);
+      }
+    }
+  }
+
+  /** Entities that start from now on are spread evenly. */
+  static void awaitRegions(ActorSystem<?> from) {
+    var region = akka.cluster.sharding.ClusterSharding.get(from).shardRegion(KEY.name());
+    await(
+        () ->
+            Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), Duration.ofSeconds(1))
+                .handle(
+                    (answer, failure) ->
+                        answer instanceof ShardRegion.CurrentRegions all
+                            && all.getRegions().size() == 3)
+                .toCompletableFuture()
+                .join());
+  }
+
+  /** Asks a node's own region all the time, whatever the others think of that node. */
+  static void askStubbornly(ActorSystem<Void> node) {
+    ActorRef<Answer> nobody = node.ignoreRef();
+    node.scheduler()
+        .scheduleAtFixedRate(
+            Duration.ZERO,
+            Duration.ofMillis(20),
+            () -> {
+              for (int i = 0; i < ENTITIES; i++) {
+                refOf(node, "entity-" + i).tell(new Ask(nobody));
+              }
+            },
+            node.executionContext());
+  }
+
+  static List<Failover> failoversOf(ActorSystem<?> node) {
+    return Tidemark.get(node).failovers().recent();
+  }
+
+  static void awaitUp(ActorSystem<?> node) {
+    await(() -> Cluster.get(node).selfMember().status() == MemberStatus.up());
+  }
+
+  static void await(BooleanSupplier condition) {
+    long until = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+    while (!condition.getAsBoolean()) {
+      assertTrue(System.nanoTime() < until, "not within a minute");
+      LockSupport.parkNanos(10_000_000);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.Counters.PATIENT;
+import static io.tidemark.entities.Counters.SETTINGS;
+import static io.tidemark.entities.Counters.askAll;
+import static io.tidemark.entities.Counters.awaitRegions;
+import static io.tidemark.entities.Counters.failoversOf;
+import static io.tidemark.entities.Counters.host;
+import static io.tidemark.entities.Counters.uidOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("long")
+class EntityHandOverTest {
+  @Test
+  void a_rolling_restart_hands_shards_over_without_a_fail_over() {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.threeNodes().withSettings(SETTINGS + PATIENT).start()) {
+      IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
+      for (int id = 1; id <= 3; id++) {
+        ActorSystem<Void> other = kit.node(id % 3 + 1);
+        awaitRegions(other);
+        askAll(other);
+        long leaving = uidOf(kit.node(id));
+
+        kit.stop(id);
+
+        askAll(other).values().forEach(answer -> assertNotEquals(leaving, answer.node()));
+        assertEquals(List.of(), failoversOf(other));
+        kit.restart(id);
+        host(kit.node(id));
+        awaitRegions(kit.node(id));
+      }
+    }
+  }
+}
