@@ -71,6 +71,13 @@ final class DemoCommand implements Callable<Integer> {
   private boolean killAll;
 
   @Option(
+      names = "--entities",
+      description =
+          "Shows fail-over of sharded entities instead: kills a node under 1,000 busy accounts, and"
+              + " repeats that with Akka's defaults. Takes two minutes.")
+  private boolean entities;
+
+  @Option(
       names = "--dir",
       description =
           "Where the nodes keep everything, empty or new; kept (default: a temporary one).")
@@ -81,6 +88,9 @@ final class DemoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    if (entities) {
+      return showEntities();
+    }
     check(nodes >= 3 && nodes <= 9, "--nodes " + nodes + "; allowed: 3 to 9");
     check(
         partitions >= 1 && partitions <= 200, "--partitions " + partitions + "; allowed: 1 to 200");
@@ -105,6 +115,13 @@ final class DemoCommand implements Callable<Integer> {
       System.out.println(result.json());
     }
     return result.ok() ? 0 : 1;
+  }
+
+  private int showEntities() {
+    int given = spec.commandLine().getParseResult().matchedArgs().size();
+    check(given == (json ? 2 : 1), "--entities allows only --json; see bench entities-failover");
+    String bench = "bench entities-failover --by both --accounts 1000 --rate 1000";
+    return Main.execute((bench + (json ? " --json" : "")).split(" "));
   }
 
   private Fault fault() {

@@ -5,9 +5,12 @@ import akka.actor.ActorRef;
 
 /**
  * An entity that counts. The command {@code account-7 12} is the twelfth deposit; sent again it
- * changes nothing. The answer names the node and the balance.
+ * changes nothing. The answer names the balance, the node, and the time.
  */
 final class Account extends AbstractActor {
+  /** Passes the mailbox, as a journal's confirmation does: the lease may end during a write. */
+  private record Stored(String answer) {}
+
   private final String id = getSelf().path().name();
   private final String owner;
   private final StoreClient store;
@@ -20,7 +23,10 @@ final class Account extends AbstractActor {
 
   @Override
   public Receive createReceive() {
-    return receiveBuilder().match(String.class, this::deposit).build();
+    return receiveBuilder()
+        .match(String.class, this::deposit)
+        .match(Stored.class, this::answer)
+        .build();
   }
 
   private void deposit(String command) {
@@ -32,6 +38,10 @@ final class Account extends AbstractActor {
       store.ask("write " + id + " " + number + " " + owner);
       balance = number;
     }
-    getSender().tell(command + " " + balance + " " + owner, ActorRef.noSender());
+    getSelf().forward(new Stored(command + " " + balance + " " + owner), getContext());
+  }
+
+  private void answer(Stored stored) {
+    getSender().tell(stored.answer() + " " + System.currentTimeMillis(), ActorRef.noSender());
   }
 }

@@ -2,11 +2,13 @@ package io.tidemark.cli.accounts;
 
 import akka.actor.AbstractActorWithTimers;
 import akka.actor.ActorRef;
+import akka.actor.ActorSelection;
 import akka.actor.ActorSystem;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Props;
+import akka.cluster.sharding.ShardRegion;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -31,31 +33,37 @@ public final class AccountLoad {
     private final Set<String> former = new HashSet<>();
     private boolean moves;
     private long backAt;
+    private long takenAtMillis;
+    private int nextNode;
 
     Account(int index) {
       id = "account-" + index;
+      nextNode = index;
     }
   }
 
   private final ActorSystem system;
-  private final List<String> nodes;
+  private final List<ActorSelection> regions;
   private final long pauseNanos;
   private final Account[] accounts;
   private final ActorRef actor;
   private final Set<String> failed = new HashSet<>();
-  private int next;
   private long lost;
   private long overlaps;
+  private long delayed;
   private long longestStay;
   private boolean stopped;
 
   /**
    * @param nodes {@code host:port} of each
-   * @param rate deposits a second into all accounts together, at most
+   * @param rate deposits a second into all accounts together, about
    */
   public AccountLoad(ActorSystem system, List<String> nodes, int accounts, int rate) {
     this.system = system;
-    this.nodes = nodes;
+    this.regions =
+        nodes.stream()
+            .map(node -> system.actorSelection(addressOf(system, node) + Accounts.REGION_PATH))
+            .toList();
     this.pauseNanos = 1_000_000_000L * accounts / rate;
     this.accounts = new Account[accounts];
     Arrays.setAll(this.accounts, Account::new);
@@ -80,6 +88,19 @@ public final class AccountLoad {
 
     @Override
     public Receive createReceive() {
+      // The load begins when all nodes can take accounts, so that each gets its share.
+      return receiveBuilder()
+          .match(
+              Integer.class,
+              tick -> load.regions.get(0).tell(ShardRegion.getCurrentRegionsInstance(), getSelf()))
+          .match(
+              ShardRegion.CurrentRegions.class,
+              all -> all.getRegions().size() == load.regions.size(),
+              all -> getContext().become(depositing()))
+          .build();
+    }
+
+    private Receive depositing() {
       return receiveBuilder()
           .match(Integer.class, tick -> load.send(System.nanoTime()))
           .match(String.class, answer -> load.answered(answer.split(" "), System.nanoTime()))
@@ -94,26 +115,26 @@ public final class AccountLoad {
       if (isDue && !stopped) {
         account.begunAt = account.sentAt == 0 ? now : account.begunAt;
         account.sentAt = now;
-        String node = nodes.get(next++ % nodes.size());
-        system
-            .actorSelection(addressOf(system, node) + Accounts.REGION_PATH)
-            .tell(account.id + " " + account.number, actor);
+        account.nextNode = (account.nextNode + 1) % regions.size();
+        regions.get(account.nextNode).tell(account.id + " " + account.number, actor);
       }
     }
   }
 
-  /** {@code account number balance owner}. */
+  /** {@code account number balance owner time}. */
   private synchronized void answered(String[] words, long now) {
     Account account = accounts[Integer.parseInt(words[0].substring("account-".length()))];
     long number = Long.parseLong(words[1]);
     String owner = words[3];
     if (account.former.contains(owner)) {
       overlaps++;
+      delayed += Long.parseLong(words[4]) < account.takenAtMillis ? 1 : 0;
       return;
     }
     if (!owner.equals(account.owner) && failed.contains(account.owner)) {
       account.former.add(account.owner);
       account.backAt = now;
+      account.takenAtMillis = Long.parseLong(words[4]);
     }
     account.owner = owner;
     if (number == account.number) {
@@ -122,24 +143,27 @@ public final class AccountLoad {
       longestStay = account.moves ? longestStay : Math.max(longestStay, now - account.begunAt);
       account.number = balance + 1;
       account.sentAt = 0;
-      account.dueAt = now + pauseNanos;
+      // Not in step with the other accounts: they would all send at the same moment.
+      account.dueAt = now + (long) (pauseNanos * (0.5 + Math.random()));
     }
   }
 
   /**
    * That node fails now.
    *
-   * @return its actor system
+   * @return its actor systems that had accounts
    */
-  public synchronized String mark(String node) {
+  public synchronized Set<String> mark(String node) {
     longestStay = 0;
-    String failing = "";
+    Set<String> failing = new HashSet<>();
     for (Account account : accounts) {
       account.moves = account.owner.startsWith(node + "#");
       account.backAt = 0;
-      failing = account.moves ? account.owner : failing;
+      if (account.moves) {
+        failing.add(account.owner);
+      }
     }
-    failed.add(failing);
+    failed.addAll(failing);
     return failing;
   }
 
@@ -171,6 +195,11 @@ public final class AccountLoad {
   /** Answers of a node that failed, after another one had answered for the same account. */
   public synchronized long overlaps() {
     return overlaps;
+  }
+
+  /** Those of the {@link #overlaps} that the failed node had sent before it was replaced. */
+  public synchronized long delayed() {
+    return delayed;
   }
 
   /** Deposits that were acknowledged. */

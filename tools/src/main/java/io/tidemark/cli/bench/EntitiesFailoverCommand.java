@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -31,8 +32,9 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
   private static final int MAX_ACCOUNTS = 10_000;
   private static final int MAX_RATE = 20_000;
   private static final int MAX_MINUTES = 10_000;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(300);
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long FAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final double MILLI = 1e6;
   private static final String MOST = "backMaxMs";
 
@@ -43,7 +45,8 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       paramLabel = "FAULT",
       description =
           "kill: the node's process is killed; cut: it does not reach the other nodes any more;"
-              + " suspend: it is stopped for 10 s, and continues (default: ${DEFAULT-VALUE}).")
+              + " suspend: it is stopped for 10 s, and continues; stop: it ends in order"
+              + " (default: ${DEFAULT-VALUE}).")
   private String fault = "kill";
 
   @Option(
@@ -71,13 +74,13 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Deposits a second, at most (default: ${DEFAULT-VALUE}).")
+      description = "Deposits a second, about (default: ${DEFAULT-VALUE}).")
   private int rate = 500;
 
   @Option(
       names = "--minutes",
       paramLabel = "N",
-      description = "Goes on for so long with random faults of random nodes, instead of one.")
+      description = "Goes on for so long with random faults of random nodes, two a minute.")
   private int minutes;
 
   @Option(
@@ -92,7 +95,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     cluster.check();
-    require("--fault", fault, List.of("kill", "cut", "suspend"));
+    require("--fault", fault, List.of("kill", "cut", "suspend", "stop"));
     require("--node", node, List.of("controller", "other"));
     require("--by", by, List.of("tidemark", "akka", "both"));
     cluster.require("--accounts", accounts, 3, MAX_ACCOUNTS);
@@ -124,14 +127,19 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
 
   private List<String> settings(String means) {
     List<String> all = new ArrayList<>();
+    // The nodes are seconds old: their optimizing compilers would take the cores during the fault.
+    all.add("-XX:TieredStopAtLevel=1");
     all.add("-D" + Accounts.STORE + "=" + store.port());
     all.add("-Dakka.remote.artery.advanced.test-mode=on");
     if (means.equals("akka")) {
       all.add("-Dconfig.resource=accounts-akka.conf");
+      all.add("-Dakka.cluster.leader-actions-interval=1s");
       all.add("-Dakka.cluster.split-brain-resolver.stable-after=20s");
       all.add("-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=3s");
     } else {
       all.add("-Dconfig.resource=accounts.conf");
+      // The settings of "tidemark node" would replace these two of entity-failover.conf.
+      all.add("-Dakka.cluster.leader-actions-interval=100ms");
       all.add("-Dakka.cluster.downing-provider-class=io.tidemark.entities.EntityFailover");
     }
     return all;
@@ -145,6 +153,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       Figures akka =
           BenchCluster.run(cluster, settings("akka"), bench.progress(), this::measureOne);
       double most = akka.byName().get(MOST).value();
+      akka.faults().forEach(it -> bench.progress().say("with Akka's defaults: " + it));
       figures
           .add("akkaBackMaxMs", "with Akka's defaults, max, ms", most, 0)
           .add("ratio", "so many times as long", most / figures.byName().get(MOST).value(), 1);
@@ -165,13 +174,27 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       Random random = new Random(seed);
       long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
       while (System.nanoTime() < until) {
+        long nextAt = System.nanoTime() + FAULT_NANOS;
         EntityFault next = EntityFault.values()[random.nextInt(EntityFault.values().length)];
         failOnce(bench, load, next, 1 + random.nextInt(BenchCluster.NODES), back);
+        bench.pauseUntil(nextAt);
+        bench
+            .progress()
+            .say(
+                "so far: %d deposits, %d wrong writes, overlap %d (%d sent earlier)"
+                    .formatted(
+                        load.deposits(),
+                        store.wrong(),
+                        load.overlaps() + store.overlaps(),
+                        load.delayed()));
       }
     }
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
     long lost = load.stop(store) + store.wrong();
     long overlap = load.overlaps() + store.overlaps();
+    if (lost == 0) {
+      bench.progress().say("all %,d balances are right".formatted(accounts));
+    }
     double[] sorted = back.stream().mapToDouble(Double::doubleValue).sorted().toArray();
     return new Figures()
         .add("backP50Ms", "accounts back after, p50, ms", Window.median(sorted), 0)
@@ -180,6 +203,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
         .add("moved", "accounts that moved", sorted.length, 0)
         .add("deposits", "deposits acknowledged", load.deposits(), 0)
         .add("overlap", "answers and writes of a replaced node", overlap, 0)
+        .add("delayed", "of these, answers sent earlier", load.delayed(), 0)
         .add("lost", "deposits lost or made twice", lost, 0)
         .faultIf(overlap > 0, overlap + " answers or writes of a node that had been replaced")
         .faultIf(lost > 0, lost + " deposits were lost or made twice");
@@ -204,8 +228,9 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     int failing = chosen != null ? chosen : node.equals("controller") ? controller : other;
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
 
-    String owner = load.mark(bench.nodes().addresses().get(failing - 1));
-    store.replaced(owner);
+    String address = bench.nodes().addresses().get(failing - 1);
+    // On a busy machine, the node may have lost its session and its accounts meanwhile.
+    await(bench, "accounts on node " + failing, () -> mark(load, address));
     long failedAt = System.nanoTime();
     next.strike(bench, load, failing);
     await(
@@ -228,6 +253,12 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
                     Arrays.stream(times).max().orElse(0)));
     stayed = Math.max(stayed, load.longestStay() / MILLI);
     next.end(bench, load, failing);
+  }
+
+  private boolean mark(AccountLoad load, String address) {
+    Set<String> owners = load.mark(address);
+    owners.forEach(store::replaced);
+    return !owners.isEmpty();
   }
 
   private static void await(BenchCluster bench, String what, BooleanSupplier condition)

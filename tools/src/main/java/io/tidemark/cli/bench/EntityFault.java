@@ -21,6 +21,19 @@ enum EntityFault {
     }
   },
 
+  /** The node stops in order, as in a rolling restart. */
+  STOP {
+    @Override
+    void strike(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
+      bench.nodes().stop(node);
+    }
+
+    @Override
+    void end(BenchCluster bench, AccountLoad load, int node) throws Exception {
+      KILL.end(bench, load, node);
+    }
+  },
+
   /** The node and the others do not hear each other; this process and the store hear all. */
   CUT {
     @Override

@@ -155,6 +155,13 @@ public final class NodeProcesses implements AutoCloseable {
     process.waitFor();
   }
 
+  /** SIGTERM: the node hands its work over. Returns when it has ended. */
+  public void stop(int id) throws InterruptedException {
+    Process process = remove(id);
+    process.destroy();
+    process.waitFor();
+  }
+
   private synchronized Process remove(int id) {
     return processes.remove(id);
   }
