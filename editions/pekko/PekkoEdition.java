@@ -163,8 +163,11 @@ public final class PekkoEdition {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
-            reader.take(
-                root.relativize(file).toString().replace('\\', '/'), Files.readAllBytes(file));
+            // In a second work tree of Git, .git is a file.
+            if (!file.endsWith(".git")) {
+              reader.take(
+                  root.relativize(file).toString().replace('\\', '/'), Files.readAllBytes(file));
+            }
             return FileVisitResult.CONTINUE;
           }
         });
