@@ -33,19 +33,25 @@ final class Departure {
   private final ActorRef<TidemarkNode.Command> node;
   private final int brokerId;
 
-  /** A second less than Akka gives the whole phase of the shutdown. */
+  /**
+   * A second less than Akka gives the whole phase of the shutdown. Only a second for a node that
+   * was downed: the others have usually quarantined it, and it should restart soon.
+   */
   private final Duration patience;
 
   Departure(ActorSystem<?> system, ActorRef<TidemarkNode.Command> node, int brokerId) {
     this.system = system;
     this.node = node;
     this.brokerId = brokerId;
-    this.patience =
-        Duration.ofMillis(
-            CoordinatedShutdown.get(system)
-                    .timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown())
-                    .toMillis()
-                - 1_000);
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    boolean downed =
+        shutdown
+            .getShutdownReason()
+            .filter(CoordinatedShutdown.clusterDowningReason()::equals)
+            .isPresent();
+    long phaseMillis =
+        shutdown.timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown()).toMillis();
+    this.patience = Duration.ofMillis(downed ? 1_000 : phaseMillis - 1_000);
   }
 
   /**
