@@ -59,6 +59,33 @@ public record LogState(
     return quorum.snapshot();
   }
 
+  public Transactions transactions() {
+    return producers.transactions();
+  }
+
+  /**
+   * All transactions that began below the returned offset have a marker below the high watermark
+   * (KIP-98).
+   */
+  public long lastStableOffset(long currentHighWatermark) {
+    return Math.min(
+        currentHighWatermark,
+        Math.max(startOffset, transactions().firstUnstable(currentHighWatermark)));
+  }
+
+  public LogState with(Transactions others) {
+    return new LogState(
+        sequenceNr,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        producers.with(others),
+        quorum,
+        layout);
+  }
+
   public boolean isEmpty() {
     return startOffset == endOffset;
   }
@@ -106,7 +133,9 @@ public record LogState(
    * then take less than 1% of the log's size.
    */
   long bytesWorthASnapshot() {
-    return Math.max(Layout.SMALLEST_SPAN, 100L * LogStateCodec.POINT_BYTES * layout.index().size());
+    long index = (long) LogStateCodec.POINT_BYTES * layout.index().size();
+    long aborted = (long) AbortedIndex.Entry.BYTES * transactions().aborted().entries().size();
+    return Math.max(Layout.SMALLEST_SPAN, 100 * (index + aborted));
   }
 
   /**
@@ -240,7 +269,7 @@ public record LogState(
         Math.max(highWatermark, start),
         bytes,
         epochs.truncateFromStart(start),
-        producers,
+        producers.truncateFromStart(start),
         quorum,
         layout.truncateFromStart(start));
   }

@@ -37,7 +37,8 @@ final class LogStateCodec {
         + sizeOf(state.quorum())
         + (4 + state.layout().index().size() * POINT_BYTES)
         + (4 + state.layout().cuts().list().size() * 16)
-        + 3 * 8;
+        + 3 * 8
+        + TransactionsCodec.sizeOf(state.transactions());
   }
 
   private static int sizeOf(QuorumPart quorum) {
@@ -81,6 +82,7 @@ final class LogStateCodec {
     out.putInt(cuts.size());
     cuts.forEach(cut -> out.putLong(cut.offset()).putLong(cut.firstLiveSequenceNr()));
     put(out.putLong(state.layout().endPosition()), state.layout().newest());
+    TransactionsCodec.put(out, state.transactions());
   }
 
   private static void put(ByteBuffer out, Newest newest) {
@@ -111,15 +113,16 @@ final class LogStateCodec {
           in,
           f ->
               new LogState(
-                  f.getLong(),
-                  f.getLong(),
-                  f.getLong(),
-                  f.getLong(),
-                  f.getLong(),
-                  epochs(f),
-                  producers(f),
-                  quorum(f),
-                  layout(f)));
+                      f.getLong(),
+                      f.getLong(),
+                      f.getLong(),
+                      f.getLong(),
+                      f.getLong(),
+                      epochs(f),
+                      producers(f),
+                      quorum(f),
+                      layout(f))
+                  .with(f.hasRemaining() ? TransactionsCodec.get(f) : Transactions.NONE));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }

@@ -22,7 +22,7 @@ public final class ProducerStates {
 
   /**
    * Maximum number of producers. Beyond it, the one that has been inactive for longest is
-   * forgotten.
+   * forgotten, unless a transaction needs it.
    */
   static final int MAX_PRODUCERS = 10_000;
 
@@ -45,26 +45,50 @@ public final class ProducerStates {
     record Fenced(short currentEpoch) implements Verdict {}
   }
 
-  public static final ProducerStates EMPTY = new ProducerStates(HashTreePMap.empty());
+  public static final ProducerStates EMPTY =
+      new ProducerStates(HashTreePMap.empty(), Transactions.NONE);
   private static final Verdict ACCEPT = new Verdict.Accept();
 
   private final PMap<Long, List<Batch>> producers;
 
-  private ProducerStates(PMap<Long, List<Batch>> producers) {
+  private final Transactions transactions;
+
+  private ProducerStates(PMap<Long, List<Batch>> producers, Transactions transactions) {
+    this.transactions = transactions;
     this.producers = producers;
   }
 
   static ProducerStates of(Map<Long, List<Batch>> producers) {
-    return new ProducerStates(HashTreePMap.from(producers));
+    return new ProducerStates(HashTreePMap.from(producers), Transactions.NONE);
   }
 
-  Map<Long, List<Batch>> asMap() {
+  public Transactions transactions() {
+    return transactions;
+  }
+
+  ProducerStates with(Transactions others) {
+    return new ProducerStates(producers, others);
+  }
+
+  /** The producer's highest epoch in a batch or a marker; −1 for an unknown producer. */
+  public short epochOf(long producerId) {
+    List<Batch> known = producers.get(producerId);
+    short written = known == null ? -1 : known.get(known.size() - 1).producerEpoch();
+    return (short) Math.max(written, transactions.markerOf(producerId).producerEpoch());
+  }
+
+  /** The latest batches by producer ID, oldest first. */
+  public Map<Long, List<Batch>> asMap() {
     return producers;
   }
 
   /** Applies the rules of idempotence to the producer's next batch. */
   public Verdict check(RecordBatch batch) {
     List<Batch> known = batch.hasProducerId() ? producers.get(batch.producerId()) : null;
+    short ended = transactions.markerOf(batch.producerId()).producerEpoch();
+    if (batch.hasProducerId() && batch.producerEpoch() < ended) {
+      return new Verdict.Fenced(ended);
+    }
     if (known == null) {
       return ACCEPT;
     }
@@ -94,6 +118,13 @@ public final class ProducerStates {
     if (!batch.hasProducerId()) {
       return this;
     }
+    Transactions after =
+        batch.isTransactional()
+            ? transactions.append(batch, baseOffset, highWatermark)
+            : transactions;
+    if (batch.isControl()) {
+      return with(after);
+    }
     List<Batch> known = producers.getOrDefault(batch.producerId(), List.of());
     int committed = 0;
     for (Batch earlier : known) {
@@ -112,7 +143,7 @@ public final class ProducerStates {
     if (known.isEmpty() && producers.size() >= MAX_PRODUCERS) {
       room = room.minus(longestSilent());
     }
-    return new ProducerStates(room.plus(batch.producerId(), List.copyOf(next)));
+    return new ProducerStates(room.plus(batch.producerId(), List.copyOf(next)), after);
   }
 
   public ProducerStates truncateFromEnd(long endOffset) {
@@ -126,15 +157,19 @@ public final class ProducerStates {
         kept = kept.plus(producer.getKey(), below);
       }
     }
-    return new ProducerStates(kept);
+    return new ProducerStates(kept, transactions.truncateFromEnd(endOffset));
   }
 
-  private Long longestSilent() {
-    Long silent = null;
+  public ProducerStates truncateFromStart(long startOffset) {
+    return with(transactions.truncateFromStart(startOffset));
+  }
+
+  private long longestSilent() {
+    long silent = -1;
     long lowest = Long.MAX_VALUE;
     for (Map.Entry<Long, List<Batch>> producer : producers.entrySet()) {
       long offset = producer.getValue().get(producer.getValue().size() - 1).lastOffset();
-      if (offset < lowest) {
+      if (offset < lowest && !transactions.needs(producer.getKey())) {
         lowest = offset;
         silent = producer.getKey();
       }
@@ -144,7 +179,9 @@ public final class ProducerStates {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof ProducerStates that && producers.equals(that.producers);
+    return other instanceof ProducerStates that
+        && producers.equals(that.producers)
+        && transactions.equals(that.transactions);
   }
 
   @Override

@@ -132,7 +132,12 @@ public final class RecordBatchBuilder {
     return build(baseOffset, leaderEpoch, BatchLayout.CONTROL_BIT);
   }
 
-  private ByteBuffer build(long baseOffset, int leaderEpoch, int attributeBits) {
+  /** Like {@link #build}, for a batch that a producer sends in a transaction. */
+  public ByteBuffer buildTransactional() {
+    return build(0, -1, BatchLayout.TRANSACTIONAL_BIT);
+  }
+
+  ByteBuffer build(long baseOffset, int leaderEpoch, int attributeBits) {
     if (count == 0) {
       throw new IllegalStateException("cannot build a batch without records");
     }
