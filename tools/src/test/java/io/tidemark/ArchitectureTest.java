@@ -81,7 +81,7 @@ class ArchitectureTest {
                   "log",
                   "record")),
           Map.entry("common", Set.of()),
-          Map.entry("client.core", Set.of("protocol", "record", "settings")),
+          Map.entry("client.core", Set.of("group", "protocol", "record", "settings")),
           Map.entry("protocol", Set.of("log", "record")),
           // Settings, limits and quotas that all ports share.
           Map.entry("security", Set.of("settings")),
@@ -98,14 +98,17 @@ class ArchitectureTest {
               Set.of("channel", "dispatch", "request", "wire", "protocol", "log", "record")),
           Map.entry("quorum", Set.of("replica", "protocol", "log", "record")),
           Map.entry("controller", Set.of("quorum", "replica", "wire", "protocol", "log", "record")),
-          Map.entry("coordinator", Set.of()),
-          Map.entry("group", Set.of("coordinator", "protocol")),
+          Map.entry("coordinator", Set.of("protocol")),
+          Map.entry("transaction", Set.of("coordinator", "protocol", "record")),
+          Map.entry("group", Set.of("coordinator", "protocol", "record")),
           Map.entry(
               "broker",
               Set.of(
                   "security",
                   "controller",
                   "coordinator",
+                  "transaction",
+                  "channel",
                   "replica",
                   "group",
                   "request",
@@ -195,6 +198,7 @@ class ArchitectureTest {
           "broker",
           "common",
           "coordinator",
+          "transaction",
           "client.core");
 
   private static final Set<String> WITHOUT_AKKA = Set.of("record", "protocol", "quorum", "group");
@@ -226,10 +230,10 @@ class ArchitectureTest {
           Map.entry("controller.CommittedMetadata", "reads for the actor, off its thread"),
           Map.entry("controller.QuorumTransport", "the refs of the other members"),
           Map.entry("broker.BrokerNode", "the broker's actor"),
-          Map.entry("broker.Coordinators", "a coordinator's actor"),
+          Map.entry("broker.CoordinatorsActor", "a coordinator's actor"),
           Map.entry("broker.LocalBroker", "the entrance, for any thread"),
           Map.entry("broker.LogShelf", "sets damaged logs aside, on the disk"),
-          Map.entry("broker.CoordinatorReplica", "the replica below a coordinator, by its ref"));
+          Map.entry("broker.RemoteLeaders", "the refs of the leaders that coordinators send to"));
 
   private static JavaClasses classes;
 

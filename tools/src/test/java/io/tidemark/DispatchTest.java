@@ -37,10 +37,14 @@ class DispatchTest {
           Map.entry("LeaderRole ReplicaRequest", "refused with INVALID_REQUEST"),
           Map.entry("PartitionLeaderCore ReplicaRequest", "refused: partitions have no snapshots"),
           Map.entry("QuorumCore ReplicaResponse", "refused: members do not ask for them"),
-          Map.entry("CoordinatorReplica ReplicaResponse", "refused: it does not ask for them"),
           Map.entry("ReaderCore ReplicaResponse", "refused: readers do not ask for them"),
           Map.entry("PendingProduces Verdict", "what is not refused is appended"),
           Map.entry("ClientRequests BrokerMessage", "refused: only nodes send the others"),
+          Map.entry("RequestGate GroupRequest", "the others name no topics"),
+          Map.entry("TransactionActor TransactionEffect", "all results go to the caller"),
+          Map.entry("Transactor Result", "the last kind is cast, which fails for others"),
+          Map.entry("Transactor TransactionEffect", "it gets only results"),
+          Map.entry("TransactionRules TransactionRequest", "refused: the others change nothing"),
           Map.entry("ClusterJoin Decision", "it waits"),
           Map.entry("PartitionFeed Start", "it begins as the settings say"));
 

@@ -87,7 +87,8 @@ final class ClientRequests implements ClientService {
             Math.min(fetch.maxWaitMs(), MAX_WAIT_MS),
             Math.max(0, Math.min(fetch.maxBytes(), maxFetchBytes)))
         .after(fetch.lastFetchedEpoch())
-        .in(fetch.rack());
+        .in(fetch.rack())
+        .with(fetch.isolation());
   }
 
   @Override

@@ -342,6 +342,7 @@ public final class Tidemark implements Extension {
         moved -> controllerAddress = moved,
         settings.voters().size(),
         settings.groups(),
+        new PeerLookup(new BrokerActors(system), () -> image),
         gate,
         refusal::complete);
   }

@@ -28,7 +28,7 @@ import io.tidemark.client.TopicFailure;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.PartitionState;
 import io.tidemark.group.GroupRequests;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -223,13 +223,13 @@ class ConsumerGroupClusterTest {
   }
 
   private int coordinator() {
-    List<PartitionState> partitions = cluster.awaitWhole(CreateGroupsTopic.NAME).partitions();
+    List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
     return partitions.get(GroupRequests.partitionOf(group, partitions.size())).leader();
   }
 
   @Test
   void groups_that_are_created_while_the_groups_log_is_rewritten_keep_their_offsets() {
-    List<PartitionState> partitions = cluster.awaitWhole(CreateGroupsTopic.NAME).partitions();
+    List<PartitionState> partitions = cluster.awaitWhole(TopicName.GROUPS).partitions();
     int partition = GroupRequests.partitionOf(group, partitions.size());
     List<String> created =
         IntStream.iterate(0, i -> i + 1)
@@ -253,7 +253,7 @@ class ConsumerGroupClusterTest {
           1, await(cluster.client().admin().describeGroup(each)).partitions().size(), each);
     }
     cluster.start(coordinator);
-    cluster.awaitWhole(CreateGroupsTopic.NAME);
+    cluster.awaitWhole(TopicName.GROUPS);
   }
 
   @Test
@@ -372,7 +372,7 @@ class ConsumerGroupClusterTest {
     CompletionException failure =
         assertThrows(
             CompletionException.class,
-            () -> await(cluster.client().createTopic(CreateGroupsTopic.NAME, 1, 1, Map.of())));
+            () -> await(cluster.client().createTopic(TopicName.GROUPS, 1, 1, Map.of())));
 
     assertTrue(failure.getCause() instanceof TopicFailure, failure::toString);
   }

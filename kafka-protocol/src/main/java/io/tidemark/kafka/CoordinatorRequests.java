@@ -8,9 +8,9 @@ import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.group.GroupRequests;
 import io.tidemark.protocol.Access;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.request.Caller;
 import java.util.List;
 import java.util.function.Consumer;
@@ -57,7 +57,7 @@ final class CoordinatorRequests {
           Errors.GROUP_AUTHORIZATION_FAILED, "this client is not authorized for the group");
     }
     MetadataImage image = broker.image();
-    Topic topic = image.topicsByName().get(CreateGroupsTopic.NAME);
+    Topic topic = image.topicsByName().get(TopicName.GROUPS);
     if (topic == null) {
       // The broker creates the topic when it is asked for a group; the client tries again.
       broker.group(caller, new FetchOffsets(groupId), ignored -> {});

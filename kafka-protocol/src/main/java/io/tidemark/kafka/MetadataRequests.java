@@ -8,7 +8,6 @@ import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.protocol.Access;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.PartitionId;
@@ -108,7 +107,7 @@ final class MetadataRequests {
         new MetadataResponseTopic()
             .setName(topic.name())
             .setTopicId(Topics.idOf(topic))
-            .setIsInternal(topic.name().equals(CreateGroupsTopic.NAME));
+            .setIsInternal(TopicName.isInternal(topic.name()));
     for (int i = 0; i < topic.partitions(); i++) {
       PartitionState state = image.partition(new PartitionId(topic.id(), i));
       described
@@ -151,7 +150,7 @@ final class MetadataRequests {
     if (TopicName.problemOf(asked.name()) != null) {
       return topic.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
     }
-    if (!mayCreate || asked.name().equals(CreateGroupsTopic.NAME)) {
+    if (!mayCreate || TopicName.isInternal(asked.name())) {
       return topic.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     }
     if (!may(caller, Operation.CREATE, asked.name())) {

@@ -6,10 +6,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
@@ -60,7 +61,7 @@ public class BrokerCore {
   private long lastRequestId;
   private long reportId = -1;
   private long reportAt;
-  private long createGroupsAt;
+  private long createInternalAt;
   private boolean leaves;
   private String lastRefusal = "";
 
@@ -216,11 +217,15 @@ public class BrokerCore {
     }
   }
 
-  /** Creates the internal topic of the groups when a client first asks for it. */
+  /** Creates an internal topic when a client first asks for it. */
   private void createIfWanted(String topic, long now, List<BrokerEffect> out) {
-    if (CreateGroupsTopic.NAME.equals(topic) && cluster.lacks(topic) && now >= createGroupsAt) {
-      createGroupsAt = now + CREATE_AGAIN_NANOS;
-      link.ask(ControllerLink.NOBODY, new CreateGroupsTopic(uuids.get(), voters), now, out);
+    if (TopicName.isInternal(topic) && cluster.lacks(topic) && now >= createInternalAt) {
+      createInternalAt = now + CREATE_AGAIN_NANOS;
+      link.ask(
+          ControllerLink.NOBODY,
+          new CreateInternalTopic(topic, uuids.get(), CreateInternalTopic.PARTITIONS, voters),
+          now,
+          out);
     }
   }
 

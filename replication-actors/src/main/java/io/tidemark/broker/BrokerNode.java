@@ -12,19 +12,21 @@ import io.tidemark.controller.ControllerReplica.ImageChanged;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.LocalReplicas;
 import io.tidemark.replica.PartitionReplica;
-import io.tidemark.replica.PartitionReplica.DamageFound;
-import io.tidemark.replica.PartitionReplica.ReplicaErased;
-import io.tidemark.replica.PartitionReplica.ReplicaFailed;
-import io.tidemark.replica.PartitionReplica.ReplicaRecovered;
-import io.tidemark.replica.PartitionReplica.ViewTaken;
+import io.tidemark.replica.PeerLocator;
+import io.tidemark.replica.ReplicaNotice;
+import io.tidemark.replica.ReplicaNotice.DamageFound;
+import io.tidemark.replica.ReplicaNotice.ReplicaErased;
+import io.tidemark.replica.ReplicaNotice.ReplicaFailed;
+import io.tidemark.replica.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.ReplicaNotice.ViewTaken;
 import io.tidemark.request.RequestGate;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -112,6 +114,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       Consumer<String> controllerObserver,
       int voters,
       GroupSettings groups,
+      PeerLocator locator,
       RequestGate gate,
       Consumer<String> refused) {}
 
@@ -125,7 +128,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final BrokerCore core;
   private final ClockCheck clock = new ClockCheck();
   private final ActorRef<ControllerAnswered> answers;
-  private final ActorRef<Coordinators.Command> groups;
+  private final ActorRef<CoordinatorsActor.Command> coordinators;
   private final RequestGate gate;
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
@@ -160,11 +163,16 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     ActorRef<BrokerMessage> broker = context.getSelf();
     shelf.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
     this.answers = context.messageAdapter(ControllerAnswered.class, ControllerSaid::new);
-    this.groups =
+    this.coordinators =
         context.spawn(
-            Coordinators.create(
-                new Coordinators.Setup<>(self, running::find, new GroupsKind(setup.groups()))),
-            "groups");
+            CoordinatorsActor.create(
+                new CoordinatorsActor.Setup(
+                    self,
+                    setup.groups(),
+                    (request, answer) -> running.ask(request, true, answer::accept),
+                    setup.locator(),
+                    (request, answer) -> broker.tell(new Control(request, answer::accept)))),
+            "coordinators");
     timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));
   }
 
@@ -185,6 +193,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
         .onMessage(AskController.class, this::onAskController)
         .onMessage(AskGroup.class, this::onAskGroup)
         .onMessage(Control.class, this::onControl)
+        .onMessage(ReplicaNotice.AskCoordinator.class, this::onAskCoordinator)
         .onMessage(Group.class, this::onGroup)
         .onMessage(ControllerSaid.class, this::onControllerSaid)
         .onMessage(ViewTaken.class, it -> run(new BrokerInput.ViewTaken(it.partition(), it.view())))
@@ -209,7 +218,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onImageChanged(ImageChanged changed) {
     imageObserver.accept(changed.image());
-    groups.tell(new Coordinators.ImageChanged(changed.image()));
+    coordinators.tell(new CoordinatorsActor.ImageChanged(changed.image()));
     return run(new BrokerInput.MetadataChanged(changed.image()));
   }
 
@@ -239,8 +248,14 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onGroup(Group ask) {
-    groups.tell(new Coordinators.Asked<>(ask.request(), ask.answer()));
-    return run(new BrokerInput.TopicWanted(CreateGroupsTopic.NAME));
+    coordinators.tell(
+        new CoordinatorsActor.Asked(ask.request(), it -> ask.answer().accept((GroupResponse) it)));
+    return run(new BrokerInput.TopicWanted(TopicName.GROUPS));
+  }
+
+  private Behavior<BrokerMessage> onAskCoordinator(ReplicaNotice.AskCoordinator ask) {
+    coordinators.tell(new CoordinatorsActor.Asked(ask.request(), ask.answer()));
+    return this;
   }
 
   private Behavior<BrokerMessage> onFindReplica(FindReplica find) {

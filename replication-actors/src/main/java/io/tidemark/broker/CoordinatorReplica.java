@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import akka.actor.typed.ActorRef;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
@@ -17,57 +16,47 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.record.Compression;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replica.PartitionReplica;
-import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Connects a {@link Coordinator} with the replica that stores its log. That replica is the leader
  * of the partition on the same node, so no message between them is lost.
  */
 final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
-  private static final Logger LOG = LoggerFactory.getLogger(CoordinatorReplica.class);
+
   private static final int FETCH_BYTES = 1 << 20;
   private static final long RETRY_NANOS = 100_000_000;
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
 
-  /** Request IDs differ between coordinators, so that each one recognises its answers. */
-  private static final AtomicLong REQUESTS = new AtomicLong();
-
   private final PartitionId id;
-  private final ActorRef<ReplicaMessage.Reply> answers;
+  private final CoordinatorCalls calls;
   private final CoordinatorKind<Q, A, R> kind;
   private final Coordinator<Q, A, R> core;
   private final Map<Long, Consumer<A>> asks = new HashMap<>();
-  private ActorRef<ReplicaMessage> replica;
+
   private long nextToken;
-  private long awaited = -1;
+
   private long readFrom;
   private long readAgainAt = Long.MAX_VALUE;
   private boolean unreadable;
-  private boolean failed;
+  private boolean stopped;
 
   CoordinatorReplica(
-      PartitionId id,
-      int epoch,
-      CoordinatorKind<Q, A, R> kind,
-      ActorRef<ReplicaMessage.Reply> answers) {
+      PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls) {
     this.id = id;
-    this.answers = answers;
+    this.calls = calls;
     this.core = kind.create(id, epoch);
     this.kind = kind;
   }
@@ -80,26 +69,16 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
     return core.epoch();
   }
 
-  /** Returns whether the replica must be looked up. */
-  boolean isLost() {
-    return replica == null;
-  }
-
-  void found(ActorRef<ReplicaMessage> ref) {
-    replica = ref;
+  void start() {
     perform(core.start());
   }
 
-  /** Returns false when this coordinator must end. */
-  boolean lost(ActorRef<Void> ref) {
-    if (ref.equals(replica)) {
-      stop();
-    }
-    return !failed;
+  boolean isStopped() {
+    return stopped;
   }
 
   void stop() {
-    failed = true;
+    stopped = true;
     perform(core.stop());
   }
 
@@ -107,67 +86,49 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
     perform(core.topicsChanged(topics));
   }
 
-  void asked(Coordinators.Asked<Q, A> ask, long now) {
+  void asked(Q request, Consumer<A> answer) {
     long token = nextToken++;
-    asks.put(token, ask.answer());
-    perform(core.on(token, ask.request(), now));
+    asks.put(token, answer);
+    perform(core.on(token, request, calls.now));
   }
 
-  boolean timePassed(long now) {
-    if (now >= readAgainAt) {
+  void timePassed() {
+    if (calls.now >= readAgainAt) {
       readAgainAt = Long.MAX_VALUE;
       read(readFrom);
     }
-    perform(core.timePassed(now, System.currentTimeMillis()));
-    return !failed;
+    perform(core.timePassed(calls.now, calls.wallClockMs));
   }
 
-  /** Handles an answer from the replica, which may be for another coordinator. */
-  boolean answered(ReplicaMessage.Reply reply, long now) {
-    if (reply.requestId() == awaited) {
-      awaited = -1;
-      if (reply.response() instanceof ProduceResponse produced) {
-        produced(produced, now);
-      } else if (reply.response() instanceof ListOffsetsResponse listed) {
-        listed(listed, now);
-      } else if (reply.response() instanceof FetchResponse fetched) {
-        fetched(fetched, now);
-      } else {
-        throw new IllegalArgumentException("no coordinator expects the answer " + reply);
-      }
-    }
-    return !failed;
-  }
-
-  private void produced(ProduceResponse response, long now) {
+  private void produced(ProduceResponse response) {
     if (response.error() == ErrorCode.NONE) {
       perform(core.appended(response.baseOffset()));
     } else if (response.error() == ErrorCode.NOT_ENOUGH_REPLICAS || core.isStarting()) {
       // Either nothing was written, or a second write does no harm.
-      core.appendRefused(now);
+      core.appendRefused(calls.now);
     } else {
       stop();
     }
   }
 
-  private void listed(ListOffsetsResponse response, long now) {
+  private void listed(ListOffsetsResponse response) {
     if (response.error() == ErrorCode.NONE) {
       read(response.offset());
     } else {
-      readAgainAt = now + RETRY_NANOS;
+      readAgainAt = calls.now + RETRY_NANOS;
     }
   }
 
-  private void fetched(FetchResponse response, long now) {
+  private void fetched(FetchResponse response) {
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
-      taken(response.records(), response.highWatermark(), now);
+      taken(response.records(), response.highWatermark());
     } else if (error.isRetriable()) {
-      readAgainAt = now + RETRY_NANOS;
+      readAgainAt = calls.now + RETRY_NANOS;
     } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       stop();
     } else {
-      waitUnreadable(error, now);
+      waitUnreadable(error);
     }
   }
 
@@ -175,21 +136,18 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
    * Retries until the log is readable. Unreadable records are not skipped, because they may contain
    * committed state. Only the requests for this partition have to wait.
    */
-  private void waitUnreadable(Object reason, long now) {
+  private void waitUnreadable(Object reason) {
     if (!unreadable) {
-      LOG.error(
-          "Coordinator for {}-{} cannot start in epoch {}, and retries every 5 s: its"
-              + " log cannot be read: {}",
-          kind.topic(),
-          id.partition(),
-          epoch(),
-          reason);
+      calls.report(
+          "Coordinator for %s-%d cannot start in epoch %d, and retries every 5 s: its"
+              + " log cannot be read: %s",
+          kind.topic(), id.partition(), epoch(), reason);
     }
     unreadable = true;
-    readAgainAt = now + UNREADABLE_RETRY_NANOS;
+    readAgainAt = calls.now + UNREADABLE_RETRY_NANOS;
   }
 
-  private void taken(ByteBuffer batches, long highWatermark, long now) {
+  private void taken(ByteBuffer batches, long highWatermark) {
     List<StoredRecord<R>> records = new ArrayList<>();
     long next = readFrom;
     try {
@@ -209,11 +167,11 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
         next = batch.nextOffset();
       }
     } catch (IllegalArgumentException | CorruptRecordException e) {
-      waitUnreadable(e, now);
+      waitUnreadable(e);
       return;
     }
     unreadable = false;
-    perform(core.read(records, next, now));
+    perform(core.read(records, next, calls.now));
   }
 
   private StoredRecord<R> stored(Record record, int batchEpoch) {
@@ -234,9 +192,9 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
         asks.remove(reply.token()).accept(reply.response());
       } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
-        ask(
-            REQUESTS.incrementAndGet(),
-            new DeleteRecordsRequest(id, core.epoch(), delete.offset()));
+        ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
+      } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
+        calls.ask(ask.request(), response -> perform(core.answered(ask.requestId(), response)));
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
@@ -246,32 +204,29 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
   private void append(List<R> records) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     for (R record : records) {
-      batch.append(
-          System.currentTimeMillis(), null, ByteBuffer.wrap(kind.encode(record)), List.of());
+      batch.append(calls.wallClockMs, null, ByteBuffer.wrap(kind.encode(record)), List.of());
     }
-    awaited = REQUESTS.incrementAndGet();
-    ask(awaited, new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)));
+    ask(new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)), this::produced);
   }
 
   private void read(long offset) {
     readFrom = offset;
-    awaited = REQUESTS.incrementAndGet();
-    ask(
-        awaited,
-        offset < 0
-            ? new ListOffsetsRequest(id, core.epoch(), ListOffsetsRequest.Position.EARLIEST, -1)
-            : FetchRequest.reader(id, core.epoch(), offset, 0, FETCH_BYTES));
+    if (offset < 0) {
+      ask(
+          new ListOffsetsRequest(id, epoch(), ListOffsetsRequest.Position.EARLIEST, -1),
+          this::listed);
+    } else {
+      ask(FetchRequest.reader(id, epoch(), offset, 0, FETCH_BYTES), this::fetched);
+    }
   }
 
-  /**
-   * Sends the request as an internal one, because the replica accepts other writes to this topic
-   * from nobody.
-   */
-  private void ask(long requestId, ReplicaRequest<?> request) {
-    replica.tell(
-        new PartitionReplica.Request(
-            request,
-            true,
-            response -> answers.tell(new ReplicaMessage.Reply(requestId, response))));
+  private <T extends ReplicaResponse> void ask(ReplicaRequest<T> request, Consumer<T> answer) {
+    calls.askLog(
+        request,
+        response -> {
+          if (!stopped) {
+            answer.accept(response);
+          }
+        });
   }
 }

@@ -7,28 +7,30 @@ import io.tidemark.group.GroupRecord;
 import io.tidemark.group.GroupRecordCodec;
 import io.tidemark.group.GroupRequests;
 import io.tidemark.group.GroupSettings;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 
 /** The coordinators of consumer groups. */
 record GroupsKind(GroupSettings settings)
     implements CoordinatorKind<GroupRequest, GroupResponse, GroupRecord> {
   @Override
   public String topic() {
-    return CreateGroupsTopic.NAME;
+    return TopicName.GROUPS;
   }
 
   @Override
   public int partitionOf(GroupRequest request, int partitions) {
-    return GroupRequests.partitionFor(request, partitions);
+    return request instanceof GroupRequest.WriteMarker marker
+        ? marker.request().partition().partition()
+        : GroupRequests.partitionFor(request, partitions);
   }
 
   @Override
   public Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
       PartitionId partition, int leaderEpoch) {
-    return GroupCoordinator.create(leaderEpoch, settings);
+    return GroupCoordinator.create(partition, leaderEpoch, settings);
   }
 
   @Override

@@ -9,13 +9,13 @@ import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.DelayedWakeUps.WakeUp;
 import io.tidemark.replica.LocalReplicas;
 import io.tidemark.replica.PartitionReplica.AwaitRecords;
@@ -157,7 +157,7 @@ public final class LocalBroker implements BrokerApi {
   @Override
   public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
     // Consumers find their group's coordinator by the leaders of the internal topic.
-    if (topic == null || topic.equals(CreateGroupsTopic.NAME) || mayDescribe(caller, topic)) {
+    if (topic == null || TopicName.isInternal(topic) || mayDescribe(caller, topic)) {
       this.<TopicDescribed>describe(
           replyTo -> new DescribeTopic(topic, replyTo),
           found -> answer.accept(found.orElseGet(() -> TopicDescribed.notReady(topic))));

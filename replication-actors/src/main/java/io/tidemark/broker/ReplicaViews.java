@@ -5,8 +5,8 @@ import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.controller.TopicConfig;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.TopicRules;
@@ -167,7 +167,7 @@ final class ReplicaViews {
             config.retentionBytes(),
             config.retentionMs(),
             config.timestampAfterMaxMs(),
-            topic.name().equals(CreateGroupsTopic.NAME)),
+            TopicName.isInternal(topic.name())),
         peers);
   }
 

@@ -6,6 +6,7 @@ import akka.actor.typed.ActorRef;
 import akka.japi.Pair;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerActor.Commits;
 import io.tidemark.serialization.RecordPart;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +73,7 @@ public final class Consumer {
   /** Records without commits. A member of a group always starts at the group's committed offset. */
   public static <K, V> Source<ConsumerRecord<K, V>, Control> plainSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
-    return feeds(settings, subscription, false)
+    return feeds(settings, subscription, Commits.NONE)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
         .via(new HandOver<>(settings, (feed, record) -> typed(settings, record)));
   }
@@ -83,7 +84,12 @@ public final class Consumer {
    */
   public static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
       ConsumerSettings<K, V> settings, Subscription subscription) {
-    return feeds(settings, subscription, true)
+    return committableSource(settings, subscription, Commits.BY_APPLICATION);
+  }
+
+  static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
+      ConsumerSettings<K, V> settings, Subscription subscription, Commits commits) {
+    return feeds(settings, subscription, commits)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
         .via(committable(settings));
   }
@@ -95,7 +101,7 @@ public final class Consumer {
   public static <K, V>
       Source<Pair<TopicPartition, Source<CommittableMessage<K, V>, NotUsed>>, Control>
           committablePartitionedSource(ConsumerSettings<K, V> settings, Subscription subscription) {
-    return feeds(settings, subscription, true)
+    return feeds(settings, subscription, Commits.BY_APPLICATION)
         .map(feed -> Pair.create(feed.partition(), feed.source().via(committable(settings))));
   }
 
@@ -125,9 +131,9 @@ public final class Consumer {
    * @throws IllegalArgumentException when the subscription needs a group but the settings have none
    */
   private static Source<PartitionFeed, Control> feeds(
-      ConsumerSettings<?, ?> settings, Subscription subscription, boolean commits) {
+      ConsumerSettings<?, ?> settings, Subscription subscription, Commits commits) {
     boolean isAlone = settings.groupId().isEmpty();
-    if (isAlone && (commits || subscription instanceof Subscription.Topics)) {
+    if (isAlone && (commits != Commits.NONE || subscription instanceof Subscription.Topics)) {
       throw new IllegalArgumentException(
           "the consumer has no group id, which commits and subscriptions to topics need; set"
               + " tidemark.consumer.group-id, or call withGroupId");
@@ -139,7 +145,7 @@ public final class Consumer {
   private static Control start(
       ConsumerSettings<?, ?> settings,
       Subscription subscription,
-      boolean commits,
+      Commits commits,
       BoundedSourceQueue<PartitionFeed> queue,
       CompletionStage<Done> streamEnd) {
     CompletableFuture<Done> ended = new CompletableFuture<>();

@@ -18,9 +18,9 @@ import io.tidemark.group.GroupRequests;
 import io.tidemark.group.MemberEffect;
 import io.tidemark.group.MemberSettings;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The actor of a consumer, which serves its stream and runs {@link GroupMember}. */
 final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
@@ -38,6 +39,17 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   sealed interface Command {}
 
   record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
+
+  enum Commits {
+    NONE,
+    BY_APPLICATION,
+    BY_TRANSACTIONS
+  }
+
+  /**
+   * @param failure null when the transaction has committed the offsets
+   */
+  record TransactionEnded(List<CommittedOffset> offsets, Throwable failure) implements Command {}
 
   /** Emit no further records; emitted ones can still be committed. */
   record Stop(CompletableFuture<Done> done) implements Command {}
@@ -61,7 +73,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private record Tick() implements Command {}
 
   /**
-   * @param commits whether the application commits offsets
+   * @param commits who commits offsets
    * @param feeds receives the partitions to read
    * @param memory shared by all partitions
    * @param ended completes when the actor stops
@@ -69,7 +81,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   record Setup(
       ConsumerSettings<?, ?> settings,
       Subscription subscription,
-      boolean commits,
+      Commits commits,
       BoundedSourceQueue<PartitionFeed> feeds,
       FetchMemory memory,
       CompletableFuture<Done> ended) {}
@@ -96,6 +108,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private final Map<Long, CompletableFuture<Done>> commits = new HashMap<>();
   private final long origin = System.nanoTime();
   private Map<Integer, String> brokers = Map.of();
+  private ConsumerHandle handle;
   private long nextToken;
   private boolean stopping;
   private boolean awaitsCommits;
@@ -108,7 +121,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     this.setup = setup;
     ConsumerSettings<?, ?> settings = setup.settings();
     this.groupId = settings.groupId();
-    this.awaitsCommits = setup.commits();
+    this.awaitsCommits = setup.commits() != Commits.NONE;
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.answers = context.messageAdapter(GroupAnswered.class, Answered::new);
     List<String> topics =
@@ -116,22 +129,25 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             ? List.copyOf(wanted.topics())
             : List.of();
     this.search = new TopicSearch(topics);
+    MemberSettings own =
+        new MemberSettings(
+            groupId,
+            topics.isEmpty() ? "" : UUID.randomUUID().toString(),
+            topics,
+            settings.heartbeatIntervalMs(),
+            settings.sessionTimeoutMs(),
+            settings.drainTimeoutMs(),
+            settings.commitTimeoutMs());
     this.member =
-        new GroupMember(
-            new MemberSettings(
-                groupId,
-                topics.isEmpty() ? "" : UUID.randomUUID().toString(),
-                topics,
-                settings.heartbeatIntervalMs(),
-                settings.sessionTimeoutMs(),
-                settings.drainTimeoutMs(),
-                settings.commitTimeoutMs()));
+        setup.commits() == Commits.BY_TRANSACTIONS
+            ? GroupMember.transactional(own)
+            : new GroupMember(own);
     if (setup.subscription() instanceof Subscription.Assignment assignment) {
       assignment
           .partitions()
           .forEach((partition, start) -> chosen.add(feed(partition, null, start)));
     }
-    this.isGroupUsed = setup.commits() || !topics.isEmpty();
+    this.isGroupUsed = setup.commits() != Commits.NONE || !topics.isEmpty();
     if (isGroupUsed) {
       timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK);
     }
@@ -147,6 +163,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     return newReceiveBuilder()
         .onMessage(Commit.class, this::onCommit)
         .onMessage(Answered.class, this::onAnswered)
+        .onMessage(TransactionEnded.class, this::onTransactionEnded)
         .onMessage(Tick.class, this::onTick)
         .onMessage(Described.class, this::onDescribed)
         .onMessage(FeedEnded.class, this::onFeedEnded)
@@ -161,6 +178,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     long token = nextToken++;
     commits.put(token, commit.result());
     return perform(member.commit(token, commit.offsets(), now()));
+  }
+
+  private Behavior<Command> onTransactionEnded(TransactionEnded ended) {
+    if (ended.failure() != null) {
+      failStream(ended.failure());
+      return this;
+    }
+    return perform(member.committedByTransaction(ended.offsets(), now()));
   }
 
   private Behavior<Command> onAnswered(Answered answered) {
@@ -198,7 +223,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       return this;
     }
     search.described(topic.topic(), topic.topicId() != null, now());
-    if (!CreateGroupsTopic.NAME.equals(topic.topic())) {
+    if (!TopicName.GROUPS.equals(topic.topic())) {
       return this;
     }
     if (topic.partitions().isEmpty()) {
@@ -270,7 +295,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private void perform(MemberEffect effect) {
     if (effect instanceof MemberEffect.FindCoordinator) {
-      ask(CreateGroupsTopic.NAME);
+      ask(TopicName.GROUPS);
     } else if (effect instanceof MemberEffect.Send send) {
       String address = brokers.get(send.broker());
       if (address != null) {
@@ -318,13 +343,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private PartitionFeed feed(TopicPartition partition, UUID topicId, Start start) {
-    PartitionFeed feed =
-        new PartitionFeed(
-            partition,
-            topicId,
-            start,
-            setup,
-            new ConsumerHandle(getContext().getSelf(), setup.ended(), setup.settings()));
+    if (handle == null) {
+      handle =
+          new ConsumerHandle(
+              getContext().getSelf(),
+              setup.ended(),
+              setup.settings(),
+              new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
+    }
+    PartitionFeed feed = new PartitionFeed(partition, topicId, start, setup, handle);
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
           new GroupFailure(
@@ -351,7 +378,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
   }
 
-  private void failStream(RuntimeException failure) {
+  private void failStream(Throwable failure) {
     try {
       setup.feeds().fail(failure);
     } catch (IllegalStateException e) {

@@ -4,10 +4,12 @@ import akka.Done;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Connects an offset to the consumer that read it, for the commit.
@@ -17,7 +19,16 @@ import java.util.concurrent.TimeUnit;
 record ConsumerHandle(
     ActorRef<ConsumerActor.Command> actor,
     CompletableFuture<Done> ended,
-    ConsumerSettings<?, ?> settings) {
+    ConsumerSettings<?, ?> settings,
+    Membership membership) {
+  /**
+   * The consumer's one membership in its group, for transactions.
+   *
+   * @param abandoned whether a transaction with its offsets was not committed. Later offsets would
+   *     skip those records
+   */
+  record Membership(GroupRequest.CommitOffsets identity, AtomicBoolean abandoned) {}
+
   /** Time for the answer, in addition to the consumer's own commit timeout. */
   private static final long MARGIN_MS = 5_000;
 
@@ -33,5 +44,11 @@ record ConsumerHandle(
     }
     actor.tell(new ConsumerActor.Commit(offsets, result));
     return result.orTimeout(settings.commitTimeoutMs() + MARGIN_MS, TimeUnit.MILLISECONDS);
+  }
+
+  void transactionEnded(List<CommittedOffset> offsets, TransactionResult result) {
+    Throwable failure = Transactional.failureOf(result);
+    membership.abandoned().compareAndSet(false, failure != null);
+    actor.tell(new ConsumerActor.TransactionEnded(offsets, failure));
   }
 }

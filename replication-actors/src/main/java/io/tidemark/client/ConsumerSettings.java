@@ -3,6 +3,7 @@ package io.tidemark.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.channel.DataChannels;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.settings.SettingsReader;
@@ -50,6 +51,7 @@ public final class ConsumerSettings<K, V> {
   private final Consumer<ConsumerEvent> listener;
   private final String groupId;
   private final String rack;
+  private final IsolationLevel isolation;
   private final OffsetReset offsetReset;
   private final BadRecords badRecords;
   private final String deadLetterTopic;
@@ -75,6 +77,10 @@ public final class ConsumerSettings<K, V> {
     SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
     this.groupId = read.text(PATH + "group-id");
     this.rack = read.text(PATH + "rack");
+    this.isolation =
+        IsolationLevel.valueOf(
+            read.oneOf(PATH + "isolation-level", List.of("read_uncommitted", "read_committed"))
+                .toUpperCase(Locale.ROOT));
     this.offsetReset =
         OffsetReset.valueOf(
             read.oneOf(PATH + "offset-reset", List.of("earliest", "latest", "fail"))
@@ -246,6 +252,17 @@ public final class ConsumerSettings<K, V> {
   public ConsumerSettings<K, V> withListener(Consumer<ConsumerEvent> newListener) {
     return new ConsumerSettings<>(
         client, keys, values, config, Objects.requireNonNull(newListener, "listener"));
+  }
+
+  /** Whether the consumer sees the records of open and aborted transactions. */
+  public ConsumerSettings<K, V> withIsolationLevel(IsolationLevel level) {
+    return with(
+        "isolation-level",
+        Objects.requireNonNull(level, "isolation-level").name().toLowerCase(Locale.ROOT));
+  }
+
+  IsolationLevel isolation() {
+    return isolation;
   }
 
   TidemarkClient client() {

@@ -4,12 +4,12 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.group.GroupRequests;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
@@ -68,10 +68,7 @@ final class GroupCoordinatorClient {
   private CompletionStage<GroupResponse> askCoordinator(GroupRequest request, Duration patience) {
     Duration each = Asking.least(ANSWER, patience.dividedBy(2));
     return nodes
-        .askAny(
-            TopicDescribed.class,
-            replyTo -> new DescribeTopic(CreateGroupsTopic.NAME, replyTo),
-            each)
+        .askAny(TopicDescribed.class, replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo), each)
         .thenCompose(
             topic -> {
               List<PartitionState> partitions = topic.partitions();

@@ -137,7 +137,7 @@ final class PartitionFeed {
       return Source.empty();
     }
     return Source.completionStageSource(
-            client.patientReader(partition, settings.rack()).thenApply(this::fetches))
+            client.patientReader(partition, settings).thenApply(this::fetches))
         .mapMaterializedValue(used -> notUsed());
   }
 
@@ -217,9 +217,11 @@ final class PartitionFeed {
               }
               List<ConsumerRecord<ByteBuffer, ByteBuffer>> records =
                   reader.recordsOf(served.response(), from.offset());
-              Place next = from.behind(records);
+              Place next = from.behind(served.response());
               if (!records.isEmpty()) {
-                share.fetched(next.offset() - 1, served.response().records().remaining());
+                share.fetched(
+                    records.get(records.size() - 1).offset(),
+                    served.response().records().remaining());
               }
               return CompletableFuture.completedFuture(Pair.create(next, records));
             })

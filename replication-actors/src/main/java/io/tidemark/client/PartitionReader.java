@@ -5,6 +5,7 @@ import akka.NotUsed;
 import akka.actor.typed.ActorRef;
 import akka.japi.Pair;
 import akka.stream.javadsl.Source;
+import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.record.Record;
@@ -80,7 +81,10 @@ public final class PartitionReader {
     return find(Position.EARLIEST, -1);
   }
 
-  /** The offset after the last committed record. */
+  /**
+   * The offset after the last committed record. With READ_COMMITTED it is not above the first open
+   * transaction.
+   */
   public CompletionStage<Long> latest() {
     return find(Position.LATEST, -1);
   }
@@ -110,8 +114,9 @@ public final class PartitionReader {
   }
 
   /**
-   * Returns committed batches from an offset on, as stored in the log. If there are no new records,
-   * an empty answer comes after 500 ms. Fails with {@link OffsetOutOfRange} or {@link ReadFailure}.
+   * Returns committed batches from an offset on, as stored in the log, including markers and
+   * aborted ones. If there are no new records, an empty answer comes after 500 ms. Fails with
+   * {@link OffsetOutOfRange} or {@link ReadFailure}.
    */
   public CompletionStage<Batches> fetch(long offset) {
     return fetch(offset, -1, FETCH_BYTES, patience)
@@ -159,17 +164,33 @@ public final class PartitionReader {
    * leader election has replaced records that it had emitted.
    */
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset) {
-    return Source.unfoldAsync(
-            new Place(offset, -1),
-            from ->
-                fetch(from.offset(), from.lastEpoch(), FETCH_BYTES)
-                    .thenApply(
-                        served -> {
-                          List<ConsumerRecord<ByteBuffer, ByteBuffer>> records =
-                              recordsOf(served.response(), from.offset());
-                          return Optional.of(Pair.create(from.behind(records), records));
-                        }))
+    return source(offset, Long.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #source(long)}, but completes when it has reached the offset {@code until},
+   * exclusive.
+   */
+  public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset, long until) {
+    return Source.unfoldAsync(new Place(offset, -1), from -> next(from, until))
         .mapConcat(records -> records);
+  }
+
+  private CompletionStage<Optional<Pair<Place, List<ConsumerRecord<ByteBuffer, ByteBuffer>>>>> next(
+      Place from, long until) {
+    if (from.offset() >= until) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return fetch(from.offset(), from.lastEpoch(), FETCH_BYTES)
+        .thenApply(
+            served -> {
+              var records = recordsOf(served.response(), from.offset());
+              Place next = from.behind(served.response());
+              if (next.offset() > until) {
+                records.removeIf(record -> record.offset() >= until);
+              }
+              return Optional.of(Pair.create(next, records));
+            });
   }
 
   /**
@@ -178,22 +199,25 @@ public final class PartitionReader {
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
   record Place(long offset, int lastEpoch) {
-    Place behind(List<ConsumerRecord<ByteBuffer, ByteBuffer>> records) {
-      if (records.isEmpty()) {
+    /** The position after an answer, which may contain only markers and aborted records. */
+    Place behind(FetchResponse response) {
+      List<RecordBatch> batches = RecordBatches.list(response.records());
+      if (batches.isEmpty()) {
         return this;
       }
-      ConsumerRecord<?, ?> last = records.get(records.size() - 1);
-      return new Place(last.offset() + 1, last.leaderEpoch());
+      RecordBatch last = batches.get(batches.size() - 1);
+      return new Place(Math.min(last.nextOffset(), response.highWatermark()), last.leaderEpoch());
     }
   }
 
   List<ConsumerRecord<ByteBuffer, ByteBuffer>> recordsOf(FetchResponse response, long from) {
     List<ConsumerRecord<ByteBuffer, ByteBuffer>> found = new ArrayList<>();
-    for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
-      batch.validate();
+    List<RecordBatch> batches = RecordBatches.list(response.records());
+    batches.forEach(RecordBatch::validate);
+    for (RecordBatch batch : AbortedRecords.drop(batches, response.abortedTransactions())) {
       for (Record record : batch.records()) {
         boolean asked = record.offset() >= from && record.offset() < response.highWatermark();
-        if (asked && !batch.isControl()) {
+        if (asked) {
           found.add(
               new ConsumerRecord<>(
                   topic,

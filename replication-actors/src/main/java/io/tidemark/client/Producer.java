@@ -10,7 +10,6 @@ import io.tidemark.client.ProducerMessage.Result;
 import io.tidemark.client.core.OutgoingRecord;
 import io.tidemark.client.core.QueueItem;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.serialization.SerializationFailure;
@@ -43,7 +42,10 @@ public final class Producer<K, V> {
   private final BufferMemory memory;
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
-  private record Topic(SendQueue sends, ActorRef<ProducerActor.Command> actor) {
+  /** Null without a transactional id. */
+  private final Transactor transactor;
+
+  record Topic(SendQueue sends, ActorRef<ProducerActor.Command> actor) {
     void add(QueueItem item) {
       if (sends.add(item)) {
         actor.tell(new ProducerActor.TakeSends());
@@ -55,6 +57,7 @@ public final class Producer<K, V> {
     this.settings = settings;
     this.client = settings.client();
     this.memory = new BufferMemory(settings.bufferMemory());
+    this.transactor = settings.transactionalId().isEmpty() ? null : new Transactor(settings);
   }
 
   /**
@@ -110,7 +113,9 @@ public final class Producer<K, V> {
         // One record at a time, so that only one waits for memory. A record that has its memory
         // is sent immediately.
         .mapAsync(
-            1, message -> then(sendWithRoom(message.record()), it -> new InFlight<>(message, it)))
+            1,
+            message ->
+                then(sendWithRoom(message.record(), null), it -> new InFlight<>(message, it)))
         .mapAsync(
             settings.parallelism(),
             sent -> then(sent.result(), written -> new Result<>(written, sent.message())));
@@ -140,7 +145,7 @@ public final class Producer<K, V> {
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
     PendingSend result = new PendingSend();
-    RuntimeException refusal = offer(record, result);
+    RuntimeException refusal = offer(record, result, null);
     if (refusal != null) {
       result.completeExceptionally(refusal);
     }
@@ -155,17 +160,49 @@ public final class Producer<K, V> {
    * system has ended.
    */
   public void send(ProducerRecord<K, V> record, SendCallback callback) {
-    RuntimeException refusal = offer(record, Objects.requireNonNull(callback, "callback"));
+    RuntimeException refusal = offer(record, Objects.requireNonNull(callback, "callback"), null);
     if (refusal != null) {
       refuse(callback, refusal);
     }
   }
 
   /**
+   * Writes all records that {@code body} sends, or none of them (KIP-98). The body runs at once, on
+   * the calling thread. If it throws, or one of its records fails, the transaction is aborted.
+   * Transactions take effect one after the other, in the order of the calls.
+   *
+   * @return the result; the stage never fails
+   * @throws IllegalStateException when the settings have no transactional id
+   */
+  public CompletionStage<TransactionResult> transact(
+      java.util.function.Consumer<Transaction<K, V>> body) {
+    return transactAsync(
+        transaction -> {
+          body.accept(transaction);
+          return CompletableFuture.completedFuture(null);
+        });
+  }
+
+  /** Like {@link #transact}, but the transaction stays open until the body's stage completes. */
+  public CompletionStage<TransactionResult> transactAsync(
+      Function<Transaction<K, V>, ? extends CompletionStage<?>> body) {
+    if (transactor == null) {
+      throw new IllegalStateException(
+          "the producer has no transactional id; call withTransactionalId on its settings");
+    }
+    Transaction<K, V> transaction = new Transaction<>(this);
+    CompletionStage<TransactionResult> result = transactor.run(transaction);
+    CompletableFuture.completedFuture(transaction)
+        .thenCompose(it -> body.apply(it).thenRun(() -> {}))
+        .whenComplete((done, failure) -> transaction.close(Asking.cause(failure)));
+    return result;
+  }
+
+  /**
    * Calls the callback a moment later. A caller that repeats a rejected record immediately would
    * otherwise keep all threads busy, and the actor that frees the memory could not run.
    */
-  private void refuse(SendCallback callback, RuntimeException refusal) {
+  void refuse(SendCallback callback, RuntimeException refusal) {
     LATER.execute(
         () -> {
           try {
@@ -177,24 +214,26 @@ public final class Producer<K, V> {
   }
 
   /** Returns null if the callback will be called, otherwise the reason why it will not. */
-  private RuntimeException offer(ProducerRecord<K, V> record, SendCallback callback) {
+  RuntimeException offer(
+      ProducerRecord<K, V> record, SendCallback callback, Transaction<K, V> transaction) {
     try {
       OutgoingRecord outgoing = serialized(record, callback);
       if (!memory.tryReserve(outgoing.bytes)) {
         return noRoom(record, outgoing.bytes);
       }
-      return hand(record, outgoing);
+      return hand(record, outgoing, transaction);
     } catch (RuntimeException e) {
       return e;
     }
   }
 
   /** Completes when the record is accepted; fails when it will never be sent. */
-  private CompletionStage<PendingSend> sendWithRoom(ProducerRecord<K, V> record) {
+  CompletionStage<PendingSend> sendWithRoom(
+      ProducerRecord<K, V> record, Transaction<K, V> transaction) {
     PendingSend written = new PendingSend();
     OutgoingRecord outgoing;
     try {
-      outgoing = serialized(record, written);
+      outgoing = serialized(record, transaction == null ? written : transaction.counting(written));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -207,7 +246,7 @@ public final class Producer<K, V> {
         .thenAccept(
             granted -> {
               RuntimeException refusal =
-                  granted ? hand(record, outgoing) : noRoom(record, outgoing.bytes);
+                  granted ? hand(record, outgoing, transaction) : noRoom(record, outgoing.bytes);
               if (refusal == null) {
                 result.complete(written);
               } else {
@@ -230,14 +269,27 @@ public final class Producer<K, V> {
   }
 
   /** Passes the record to its topic's actor, which will complete it. Returns null then. */
-  private RuntimeException hand(ProducerRecord<K, V> record, OutgoingRecord outgoing) {
+  private RuntimeException hand(
+      ProducerRecord<K, V> record, OutgoingRecord outgoing, Transaction<K, V> transaction) {
     try {
-      topic(record.topic()).add(outgoing);
+      if (transaction != null) {
+        transaction.add(topic(record.topic()), outgoing);
+      } else if (transactor == null) {
+        topic(record.topic()).add(outgoing);
+      } else {
+        throw refusal(record, "a producer with a transactional id writes only within transact");
+      }
       return null;
     } catch (RuntimeException e) {
       memory.release(outgoing.bytes);
       return e instanceof ProducerFailure ? e : refusal(record, e.toString());
     }
+  }
+
+  /** Fails a record of a transaction that could not begin. */
+  void drop(OutgoingRecord record, Throwable reason) {
+    Callbacks.tell((SendCallback) record.callback, null, reason);
+    memory.release(record.bytes);
   }
 
   private Topic topic(String topic) {
@@ -258,8 +310,8 @@ public final class Producer<K, V> {
   }
 
   private static String problemOf(String topic) {
-    return topic.equals(CreateGroupsTopic.NAME)
-        ? "only consumer groups can write to '" + topic + "', which stores their offsets"
+    return TopicName.isInternal(topic)
+        ? "only brokers can write to the internal topic '" + topic + "'"
         : TopicName.problemOf(topic);
   }
 
@@ -295,7 +347,7 @@ public final class Producer<K, V> {
     }
   }
 
-  private static CompletableFuture<Void> flush(Topic topic) {
+  static CompletableFuture<Void> flush(Topic topic) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     topic.add(new SendQueue.Flush(done));
     return done;
@@ -306,6 +358,10 @@ public final class Producer<K, V> {
    * acknowledged or have failed.
    */
   public CompletionStage<Done> close() {
+    return transactor == null ? closeNow() : transactor.close().thenCompose(ended -> closeNow());
+  }
+
+  private CompletionStage<Done> closeNow() {
     CompletionStage<Void> empty = memory.close();
     topics.values().forEach(Producer::flush);
     return empty.thenApply(nothing -> end());

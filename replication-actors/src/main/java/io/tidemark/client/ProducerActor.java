@@ -182,6 +182,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         stumbledOn = record;
         throw e;
       }
+    } else if (item instanceof SendQueue.Begin begin) {
+      core.begin(begin.producer);
     } else {
       long token = nextFlush++;
       flushes.put(token, ((SendQueue.Flush) item).done);
@@ -342,8 +344,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         item -> {
           if (item instanceof OutgoingRecord record) {
             refuse(record, failure);
-          } else {
-            ((SendQueue.Flush) item).done.complete(null);
+          } else if (item instanceof SendQueue.Flush flush) {
+            flush.done.complete(null);
           }
         });
     return this;

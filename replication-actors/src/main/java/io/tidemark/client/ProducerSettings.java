@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.core.ProducerCoreSettings;
 import io.tidemark.common.Acks;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Compression;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.settings.SettingsReader;
@@ -30,6 +31,9 @@ public final class ProducerSettings<K, V> {
   private final ProducerCoreSettings core;
   private final long bufferMemory;
   private final int parallelism;
+  private final String transactionalId;
+  private final int transactionTimeoutMs;
+  private final Duration commitInterval;
 
   private ProducerSettings(
       TidemarkClient client, Serializer<K> keys, Serializer<V> values, Config config) {
@@ -41,6 +45,24 @@ public final class ProducerSettings<K, V> {
     this.core = ProducerCoreSettings.from(read, PATH);
     this.bufferMemory = read.bytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
     this.parallelism = read.number(PATH + "parallelism", 1, 1_000_000);
+    this.transactionalId = read.text(PATH + "transactional-id");
+    this.transactionTimeoutMs =
+        (int)
+            read.millis(
+                PATH + "transaction-timeout", Duration.ofMillis(100), Duration.ofMinutes(15));
+    this.commitInterval =
+        Duration.ofMillis(
+            read.millis(PATH + "eos-commit-interval", Duration.ofMillis(1), Duration.ofMinutes(1)));
+    if (transactionalId.length() > TransactionalProducer.MAX_ID_LENGTH) {
+      throw new IllegalArgumentException(
+          PATH
+              + "transactional-id has %d characters; allowed: up to %d"
+                  .formatted(transactionalId.length(), TransactionalProducer.MAX_ID_LENGTH));
+    }
+    if (!transactionalId.isEmpty() && core.acks() != Acks.ALL) {
+      throw new IllegalArgumentException(
+          PATH + "transactional-id is set, so acks must be all, and not " + core.acks());
+    }
   }
 
   /**
@@ -142,6 +164,38 @@ public final class ProducerSettings<K, V> {
   /** Maximum number of unacknowledged records of a stream; 1 to 1000000. */
   public ProducerSettings<K, V> withParallelism(int records) {
     return with("parallelism", records);
+  }
+
+  /**
+   * Lets the producer write with {@link Producer#transact}, and in no other way. Creating it fences
+   * all earlier producers with this id.
+   *
+   * @param id up to 249 characters; keep it across restarts, and give each running producer its own
+   */
+  public ProducerSettings<K, V> withTransactionalId(String id) {
+    return with("transactional-id", Objects.requireNonNull(id, "transactional-id"));
+  }
+
+  /** The coordinator aborts a transaction that is open for longer; 100 ms to 15 min. */
+  public ProducerSettings<K, V> withTransactionTimeout(Duration timeout) {
+    return with("transaction-timeout", timeout);
+  }
+
+  /** How long {@link Transactional#flow} collects messages for one transaction; 1 ms to 1 min. */
+  public ProducerSettings<K, V> withEosCommitInterval(Duration interval) {
+    return with("eos-commit-interval", interval);
+  }
+
+  String transactionalId() {
+    return transactionalId;
+  }
+
+  int transactionTimeoutMs() {
+    return transactionTimeoutMs;
+  }
+
+  Duration commitInterval() {
+    return commitInterval;
   }
 
   TidemarkClient client() {

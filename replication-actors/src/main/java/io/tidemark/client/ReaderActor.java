@@ -13,6 +13,7 @@ import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.ReaderCore;
 import io.tidemark.client.core.ReaderEffect;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
@@ -99,6 +100,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     this.ended = setup.ended();
     this.timers = timers;
     this.core = new ReaderCore(partition, setup.source().onlyBroker(), setup.source().rack());
+    core.setIsolation(setup.source().isolation());
     this.replicas =
         new ReplicaRefs(
             nodes,
@@ -114,7 +116,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
    * @param onlyBroker the broker to read from; −1 for the leader or the replica that it proposes
    * @param rack the reader's rack; empty to read only from the leader
    */
-  record Source(int onlyBroker, String rack) {}
+  record Source(int onlyBroker, String rack, IsolationLevel isolation) {
+    Source(int onlyBroker, String rack) {
+      this(onlyBroker, rack, IsolationLevel.READ_UNCOMMITTED);
+    }
+  }
 
   /**
    * @param ended completes when the actor stops

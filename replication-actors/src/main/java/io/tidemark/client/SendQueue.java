@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.client.core.QueueItem;
+import io.tidemark.protocol.TransactionalProducer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -20,6 +21,15 @@ final class SendQueue {
 
     Flush(CompletableFuture<Void> done) {
       this.done = done;
+    }
+  }
+
+  /** The records after it belong to this transaction. */
+  static final class Begin extends QueueItem {
+    final TransactionalProducer producer;
+
+    Begin(TransactionalProducer producer) {
+      this.producer = producer;
     }
   }
 

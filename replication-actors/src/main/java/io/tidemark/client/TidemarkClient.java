@@ -12,6 +12,7 @@ import com.typesafe.config.Config;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.ProducerCoreSettings;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
@@ -143,6 +144,19 @@ public final class TidemarkClient {
   }
 
   /**
+   * Creates a reader that reads from the partition's leader, and may hide open and aborted
+   * transactions.
+   */
+  public CompletionStage<PartitionReader> reader(
+      String topic, int partition, IsolationLevel isolation) {
+    return reader(
+        topic,
+        partition,
+        new ReaderActor.Source(-1, "", Objects.requireNonNull(isolation, "isolation")),
+        apiTimeout);
+  }
+
+  /**
    * Creates a reader that prefers an in-sync replica in its own rack (KIP-392). This reduces the
    * traffic between racks, but records become visible a little later.
    *
@@ -155,8 +169,9 @@ public final class TidemarkClient {
   /**
    * Creates a reader whose calls have no time limit, so that a stream continues after any outage.
    */
-  CompletionStage<PartitionReader> patientReader(TopicPartition partition, String rack) {
-    ReaderActor.Source source = new ReaderActor.Source(-1, rack);
+  CompletionStage<PartitionReader> patientReader(
+      TopicPartition partition, ConsumerSettings<?, ?> settings) {
+    ReaderActor.Source source = new ReaderActor.Source(-1, settings.rack(), settings.isolation());
     return reader(partition.topic(), partition.partition(), source, null);
   }
 

@@ -64,7 +64,8 @@ public record Acl(
   public enum Resource {
     TOPIC,
     GROUP,
-    CLUSTER
+    CLUSTER,
+    TRANSACTIONAL_ID
   }
 
   /** A rule that denies wins over all that allow. */

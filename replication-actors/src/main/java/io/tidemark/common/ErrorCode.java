@@ -63,6 +63,23 @@ public enum ErrorCode {
   OUT_OF_ORDER_SEQUENCE_NUMBER(45, false),
   /** Another instance of the producer has replaced this one. */
   INVALID_PRODUCER_EPOCH(47, false),
+  /** The request does not fit the state of its transaction. */
+  INVALID_TXN_STATE(48, false),
+  /**
+   * The coordinator does not know this producer ID for the transactional id, or has forgotten it.
+   */
+  INVALID_PRODUCER_ID_MAPPING(49, false),
+  INVALID_TRANSACTION_TIMEOUT(50, false),
+  /** The previous transaction's markers are still being written. */
+  CONCURRENT_TRANSACTIONS(51, true),
+  /** A marker comes from a transaction coordinator that was replaced. */
+  TRANSACTION_COORDINATOR_FENCED(52, false),
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED(53, false),
+  /** Another producer with the same transactional id has replaced this one. */
+  PRODUCER_FENCED(90, false),
+  TRANSACTIONAL_ID_NOT_FOUND(105, false),
+  /** The transaction cannot be committed any more. The producer can start another one. */
+  TRANSACTION_ABORTABLE(120, false),
   /** The replica's disk cannot read data that was written to it. */
   KAFKA_STORAGE_ERROR(56, false),
   /** The request has an older leader epoch than this replica. */

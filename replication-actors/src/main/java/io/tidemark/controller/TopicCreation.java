@@ -4,7 +4,7 @@ import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
@@ -30,13 +30,10 @@ final class TopicCreation {
    */
   private static final int MAX_VALUE_LENGTH = 100;
 
-  /** Can never change, because it decides which coordinator a group has. */
-  private static final int GROUPS_PARTITIONS = 8;
-
-  private static final int GROUPS_REPLICAS = 3;
+  private static final int INTERNAL_REPLICAS = 3;
 
   /** Settings that the coordinators depend on, independent of defaults for other topics. */
-  private static final Map<String, String> GROUPS_CONFIG =
+  private static final Map<String, String> INTERNAL_CONFIG =
       Map.of(
           TopicConfig.MIN_INSYNC_REPLICAS, "2",
           TopicConfig.UNCLEAN_LEADER_ELECTION, "false",
@@ -46,25 +43,25 @@ final class TopicCreation {
 
   private TopicCreation() {}
 
-  /** Creates the internal topic of the groups, if it does not exist. */
-  static ControllerResponse createForGroups(CreateGroupsTopic request, Changes changes) {
-    Topic known = changes.image().topicsByName().get(CreateGroupsTopic.NAME);
+  /** Creates an internal topic, if it does not exist. */
+  static ControllerResponse createInternal(CreateInternalTopic request, Changes changes) {
+    Topic known = changes.image().topicsByName().get(request.name());
     if (known != null) {
       return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
     }
     int brokers = changes.image().brokers().size();
-    int replicas = Math.min(GROUPS_REPLICAS, Math.max(brokers, request.brokers()));
+    int replicas = Math.min(INTERNAL_REPLICAS, Math.max(brokers, request.brokers()));
     if (brokers < replicas) {
       return refuse(
           ErrorCode.LEADER_NOT_AVAILABLE,
           "topic '%s' needs %d replicas, but only %d brokers are registered; try again",
-          CreateGroupsTopic.NAME,
+          request.name(),
           replicas,
           brokers);
     }
     return place(
         new CreateTopic(
-            request.topicId(), CreateGroupsTopic.NAME, GROUPS_PARTITIONS, replicas, GROUPS_CONFIG),
+            request.topicId(), request.name(), request.partitions(), replicas, INTERNAL_CONFIG),
         Map.of(),
         changes);
   }
@@ -81,10 +78,10 @@ final class TopicCreation {
     if (problem != null) {
       return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", problem);
     }
-    if (name.equals(CreateGroupsTopic.NAME)) {
+    if (TopicName.isInternal(name)) {
       return refuse(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
-          "topic '%s' is internal: it is created automatically for the first consumer group",
+          "topic '%s' is internal: it is created automatically at its first use",
           name);
     }
     if (request.topicId() == null) {

@@ -5,13 +5,17 @@ import io.tidemark.coordinator.CoordinatorEffect.Append;
 import io.tidemark.coordinator.CoordinatorEffect.DeleteBefore;
 import io.tidemark.coordinator.CoordinatorEffect.Read;
 import io.tidemark.coordinator.CoordinatorEffect.Reply;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -61,7 +65,14 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     }
 
     @Override
-    public void afterCommit(Runnable action) {
+    @SuppressWarnings("unchecked")
+    public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
+      long id = nextRequestId++;
+      asked.put(id, response -> answer.accept((T) response));
+      afterCommit(() -> effects.add(new CoordinatorEffect.Ask<>(id, request)));
+    }
+
+    void afterCommit(Runnable action) {
       deferred.add(new Deferred(enqueued, action));
     }
   }
@@ -75,6 +86,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final Deque<Deferred> deferred = new ArrayDeque<>();
   private final Set<Long> unanswered = new LinkedHashSet<>();
   private List<CoordinatorEffect<A, R>> effects = new ArrayList<>();
+  private final Map<Long, Consumer<Response>> asked = new HashMap<>();
+  private long nextRequestId;
   private Phase phase = Phase.STARTING;
   private long firstOffset = -1;
   private List<R> inFlight = List.of();
@@ -182,6 +195,14 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     } else {
       unanswered.add(token);
       machine.on(request, answer -> log.afterCommit(() -> reply(token, answer)), now);
+    }
+    return finish();
+  }
+
+  /** Handles the answer to a {@link CoordinatorEffect.Ask}. */
+  public List<CoordinatorEffect<A, R>> answered(long requestId, Response response) {
+    if (phase == Phase.ACTIVE) {
+      asked.remove(requestId).accept(response);
     }
     return finish();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.coordinator;
 
+import io.tidemark.protocol.Request;
 import java.util.List;
 
 /** An action that a {@link Coordinator} requests. */
@@ -14,6 +15,9 @@ public sealed interface CoordinatorEffect<A, R> {
 
   /** Reads committed records from this offset on; −1 for the log's start. */
   record Read<A, R>(long offset) implements CoordinatorEffect<A, R> {}
+
+  /** Sends a request to whoever handles it. Report exactly one answer with {@code answered}. */
+  record Ask<A, R>(long requestId, Request<?> request) implements CoordinatorEffect<A, R> {}
 
   record Reply<A, R>(long token, A response) implements CoordinatorEffect<A, R> {}
 

@@ -1,5 +1,8 @@
 package io.tidemark.coordinator;
 
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -14,8 +17,11 @@ public interface CoordinatorLog<R> {
   void append(Supplier<R> record);
 
   /**
-   * Runs the action when all records appended so far are committed. Drops it if the coordinator
-   * stops first.
+   * Sends a request to the controller, a leader or another coordinator, when all records appended
+   * so far are committed.
+   *
+   * @param answer gets exactly one answer, perhaps a time-out, unless this coordinator stops first
+   * @param <T> type of the response
    */
-  void afterCommit(Runnable action);
+  <T extends Response> void ask(Request<T> request, Consumer<T> answer);
 }

@@ -72,6 +72,7 @@ final class Group {
 
   final Map<String, Member> members = new TreeMap<>();
   final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
+  final PendingOffsets pending = new PendingOffsets();
   private final Map<PartitionId, String> holders = new HashMap<>();
   private final Map<PartitionId, String> topicNames = new HashMap<>();
 
@@ -118,7 +119,7 @@ final class Group {
   }
 
   boolean isEmpty() {
-    return members.isEmpty() && offsets.isEmpty();
+    return members.isEmpty() && offsets.isEmpty() && pending.isEmpty();
   }
 
   /** Size of all members' IDs and topics in bytes. */
@@ -167,9 +168,11 @@ final class Group {
    */
   boolean settle(LongSupplier versions) {
     boolean given = false;
+    // A new reader must wait until it is known where to start.
+    Set<PartitionId> unstable = pending.partitions();
     for (Member member : members.values()) {
       for (PartitionId partition : member.target) {
-        if (holders.putIfAbsent(partition, member.id) == null) {
+        if (!unstable.contains(partition) && holders.putIfAbsent(partition, member.id) == null) {
           member.held.add(partition);
           given = true;
         }

@@ -7,6 +7,7 @@ import io.tidemark.coordinator.StateMachine;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -26,20 +27,23 @@ public final class GroupCoordinator
 
   private final int epoch;
   private final Groups groups;
+  private final TransactionalOffsets transactions;
   private boolean leads;
 
-  private GroupCoordinator(int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
+  private GroupCoordinator(
+      PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
     this.epoch = epoch;
     this.groups = new Groups(epoch, settings, log::append);
+    this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
   }
 
   /**
    * @param epoch the partition's leader epoch
    */
   public static Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
-      int epoch, GroupSettings settings) {
+      PartitionId partition, int epoch, GroupSettings settings) {
     return new Coordinator<>(
-        epoch, settings.log(), log -> new GroupCoordinator(epoch, settings, log));
+        epoch, settings.log(), log -> new GroupCoordinator(partition, epoch, settings, log));
   }
 
   @Override
@@ -53,6 +57,8 @@ public final class GroupCoordinator
       groups.load(changed);
     } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
       groups.load(offsets);
+    } else if (record instanceof GroupRecord.OffsetsPending pending) {
+      transactions.load(pending);
     } else if (record instanceof GroupRecord.GroupIdle idle) {
       groups.load(idle);
     } else if (record instanceof GroupRecord.GroupExpired expired) {
@@ -70,7 +76,13 @@ public final class GroupCoordinator
 
   @Override
   public void on(GroupRequest request, Consumer<GroupResponse> answer, long now) {
-    answer.accept(groups.on(request, now));
+    if (request instanceof GroupRequest.CommitInTransaction commit) {
+      transactions.commit(commit, answer);
+    } else if (request instanceof GroupRequest.WriteMarker marker) {
+      answer.accept(transactions.writeMarker(marker.request()));
+    } else {
+      answer.accept(groups.on(request, now));
+    }
   }
 
   @Override

@@ -75,6 +75,7 @@ public final class GroupMember {
   /** The error of the last commit; empty after a success. */
   private String lastRefusal = "";
 
+  private boolean transactional;
   private boolean leaving;
   private long goodbyeId;
   private long leaveAt = Long.MAX_VALUE;
@@ -82,6 +83,27 @@ public final class GroupMember {
 
   public GroupMember(MemberSettings settings) {
     this.settings = settings;
+  }
+
+  /**
+   * Creates a member whose offsets transactions commit. It ends rather than read a record twice, as
+   * both results could be committed (KIP-447).
+   */
+  public static GroupMember transactional(MemberSettings settings) {
+    GroupMember member = new GroupMember(settings);
+    member.transactional = true;
+    return member;
+  }
+
+  /** A commit without offsets that identifies this membership to the coordinator. */
+  public CommitOffsets membership() {
+    return new CommitOffsets(
+        settings.groupId(), settings.memberId(), generation, version, 0, List.of());
+  }
+
+  public List<MemberEffect> committedByTransaction(List<CommittedOffset> offsets, long now) {
+    offsets.forEach(commits::committedByTransaction);
+    return timePassed(now);
   }
 
   /** 0 while it is not a member. */
@@ -224,7 +246,7 @@ public final class GroupMember {
       if (!held.containsKey(each.partition()) && !leaving) {
         held.put(each.partition(), new Reading());
         commits.begin(new CommittedOffset(each.partition(), each.offset(), each.leaderEpoch()));
-        out.add(new Start(each));
+        out.add(new Start(commits.startOf(each)));
       }
     }
     held.forEach(
@@ -237,7 +259,7 @@ public final class GroupMember {
   }
 
   private void refused(Failed failure, long now, List<MemberEffect> out) {
-    if (failure.error() == ErrorCode.UNKNOWN_MEMBER_ID) {
+    if (failure.error() == ErrorCode.UNKNOWN_MEMBER_ID && !transactional) {
       loseAll(out);
       heartbeatAt = now;
     } else if (failure.error().isRetriable()) {
@@ -364,18 +386,28 @@ public final class GroupMember {
     Set<PartitionId> free = new HashSet<>();
     held.forEach(
         (partition, reading) -> {
-          boolean isDone = reading.end == null || commits.isCommitted(reading.end);
-          if (reading.stopped && (isDone || now >= reading.releaseAt)) {
+          if (reading.stopped && (isDrained(reading) || now >= reading.releaseAt)) {
             free.add(partition);
           }
         });
-    if (!free.isEmpty()) {
+    // An undrained partition must not return to this member, so it leaves with all at once.
+    boolean undrained = transactional && !free.stream().map(held::get).allMatch(this::isDrained);
+    if (undrained && !leaving) {
+      String reason =
+          "no transaction committed the last records of a revoked partition within the drain timeout";
+      out.add(new Refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+      out.addAll(leave(now));
+    } else if (!free.isEmpty() && !(transactional && leaving && free.size() < held.size())) {
       held.keySet().removeAll(free);
       dropUnheld(out);
       if (heartbeatId == 0) {
         heartbeatAt = now;
       }
     }
+  }
+
+  private boolean isDrained(Reading reading) {
+    return reading.end == null || commits.isCommitted(reading.end);
   }
 
   /** Short enough that one lost heartbeat does not end the session. */

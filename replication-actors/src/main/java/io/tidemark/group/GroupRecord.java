@@ -64,12 +64,47 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       implements GroupRecord {
     @Override
     public int estimatedBytes() {
-      int bytes = 128 + groupId.length() + 48 * offsets.size();
-      for (CommittedOffset offset : offsets) {
-        bytes += 3 * offset.metadata().length();
-      }
-      return bytes;
+      return 128 + groupId.length() + bytesOf(offsets);
     }
+  }
+
+  /**
+   * All offsets of a group that wait for their transactions.
+   *
+   * @param committed offsets that transactions have committed since the last such record; no crash
+   *     can separate the two lists
+   */
+  record OffsetsPending(
+      int epoch, String groupId, List<Pending> pending, List<CommittedOffset> committed)
+      implements GroupRecord {
+    @Override
+    public int estimatedBytes() {
+      return 128
+          + groupId.length()
+          + bytesOf(committed)
+          + pending.stream().mapToInt(Pending::estimatedBytes).sum();
+    }
+  }
+
+  /**
+   * The offsets of one open transaction.
+   *
+   * @param coordinatorEpoch of the transaction coordinator that has added the groups' partition
+   */
+  record Pending(
+      long producerId, short producerEpoch, int coordinatorEpoch, List<CommittedOffset> offsets) {
+    int estimatedBytes() {
+      return 80 + bytesOf(offsets);
+    }
+
+    Pending with(List<CommittedOffset> others) {
+      return new Pending(producerId, producerEpoch, coordinatorEpoch, others);
+    }
+  }
+
+  /** An upper estimate of their size in the log. */
+  static int bytesOf(List<CommittedOffset> offsets) {
+    return offsets.stream().mapToInt(offset -> 48 + 3 * offset.metadata().length()).sum();
   }
 
   /**

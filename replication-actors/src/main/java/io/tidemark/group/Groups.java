@@ -118,7 +118,7 @@ final class Groups {
     FetchOffsets fetch = (FetchOffsets) request;
     List<CommittedOffset> offsets = new ArrayList<>();
     groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
-    return new OffsetsFetched(ErrorCode.NONE, offsets);
+    return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
   }
 
   private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
@@ -247,7 +247,53 @@ final class Groups {
     }
     put(group, commit.offsets());
     log.accept(() -> committed(group, commit.offsets()));
+    if (!group.pending.isEmpty()) {
+      group.pending.replaced(commit.offsets());
+      pendingChanged(group, List.of());
+    }
     return new Done(ErrorCode.NONE);
+  }
+
+  /** Null for an unknown group. */
+  Group get(String id) {
+    return groups.get(id);
+  }
+
+  /**
+   * Creates the group if the offsets may join a transaction. Returns null then, and otherwise the
+   * refusal.
+   */
+  Failed admitInTransaction(CommitOffsets commit) {
+    String fault =
+        commit.groupId().isEmpty() || commit.groupId().length() > MAX_ID_LENGTH
+            ? "invalid group id"
+            : GroupRequests.faultOf(commit);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    Group group = groups.getOrDefault(commit.groupId(), new Group(commit.groupId()));
+    Failed refusal = refuseToTake(group);
+    if (!commit.memberId().isEmpty()) {
+      Group.Member member = group.members.get(commit.memberId());
+      // A rebalance that leaves the member its partitions does not abort its transaction.
+      refusal =
+          member == null || commit.version() <= member.joined
+              ? unknown(group.id, commit.memberId())
+              : refuseUnheld(group, member, commit);
+    }
+    if (refusal == null) {
+      groups.put(group.id, group);
+    }
+    return refusal;
+  }
+
+  /**
+   * @param committed offsets whose transaction has just committed
+   */
+  void pendingChanged(Group group, List<CommittedOffset> committed) {
+    put(group, committed);
+    log.accept(() -> group.pending.record(epoch, group));
+    settle(group);
   }
 
   /**
@@ -272,6 +318,10 @@ final class Groups {
           "member '%s' of group '%s' has sent no heartbeat since the coordinator moved here; nothing was committed"
               .formatted(member.id, group.id));
     }
+    return refuseUnheld(group, member, commit);
+  }
+
+  private static Failed refuseUnheld(Group group, Group.Member member, CommitOffsets commit) {
     for (CommittedOffset offset : commit.offsets()) {
       if (!member.held.contains(offset.partition())) {
         return new Failed(
@@ -329,7 +379,11 @@ final class Groups {
       }
     }
     silent.forEach(this::remove);
-    groups.values().removeIf(group -> group.members.isEmpty() && isExpired(group, timeMs));
+    groups
+        .values()
+        .removeIf(
+            group ->
+                group.members.isEmpty() && group.pending.isEmpty() && isExpired(group, timeMs));
   }
 
   /**
@@ -396,6 +450,9 @@ final class Groups {
     }
     if (!group.offsets.isEmpty()) {
       all.add(new OffsetsCommitted(epoch, groupId, List.copyOf(group.offsets.values())));
+    }
+    if (!group.pending.isEmpty()) {
+      all.add(group.pending.record(epoch, group));
     }
     if (group.idleSinceMs >= 0) {
       all.add(new GroupIdle(epoch, groupId, group.idleSinceMs));

@@ -1,6 +1,7 @@
 package io.tidemark.group;
 
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ final class PendingCommits {
   private final Map<PartitionId, CommittedOffset> next = new LinkedHashMap<>();
   private final Map<PartitionId, CommittedOffset> inFlight = new LinkedHashMap<>();
   private final Map<PartitionId, CommittedOffset> done = new HashMap<>();
+  private final Map<PartitionId, CommittedOffset> byTransactions = new HashMap<>();
 
   /**
    * Sets the group's committed position, possibly from another member. Late commits of records that
@@ -31,6 +33,24 @@ final class PendingCommits {
    */
   void begin(CommittedOffset from) {
     done.put(from.partition(), from);
+  }
+
+  /** A transaction has committed this position. */
+  void committedByTransaction(CommittedOffset offset) {
+    done.merge(offset.partition(), offset, CommittedOffset::further);
+    byTransactions.put(offset.partition(), offset);
+  }
+
+  /**
+   * Where to start reading. The coordinator may have sent the assignment before this member's last
+   * transaction ended.
+   */
+  AssignedPartition startOf(AssignedPartition assigned) {
+    CommittedOffset own = byTransactions.get(assigned.partition());
+    return own == null || own.offset() <= assigned.offset()
+        ? assigned
+        : new AssignedPartition(
+            assigned.partition(), assigned.topic(), own.offset(), own.leaderEpoch());
   }
 
   /**

@@ -20,6 +20,7 @@ public record Access(Operation operation, Resource resource, String name) {
     return switch (resource) {
       case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;
+      case TRANSACTIONAL_ID -> ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
       case CLUSTER -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     };
   }
@@ -30,6 +31,10 @@ public record Access(Operation operation, Resource resource, String name) {
 
   public static Access group(Operation operation, String name) {
     return new Access(operation, Resource.GROUP, name);
+  }
+
+  public static Access transactionalId(Operation operation, String name) {
+    return new Access(operation, Resource.TRANSACTIONAL_ID, name);
   }
 
   public static Access cluster(Operation operation) {

@@ -20,8 +20,8 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.ReportReplicas.class, name = "report-replicas"),
   @JsonSubTypes.Type(value = ControllerRequest.CreateTopic.class, name = "create-topic"),
   @JsonSubTypes.Type(
-      value = ControllerRequest.CreateGroupsTopic.class,
-      name = "create-groups-topic"),
+      value = ControllerRequest.CreateInternalTopic.class,
+      name = "create-internal-topic"),
   @JsonSubTypes.Type(value = ControllerRequest.AlterPartition.class, name = "alter-partition"),
   @JsonSubTypes.Type(
       value = ControllerRequest.AlterPartitionReassignment.class,
@@ -175,14 +175,16 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /**
-   * Creates the internal topic of the consumer groups if it does not exist.
+   * Creates an internal topic if it does not exist.
    *
    * @param topicId chosen by the client; used if the topic does not exist yet
    * @param brokers expected number of brokers; the creation waits until enough of them are
    *     registered for all replicas
    */
-  record CreateGroupsTopic(UUID topicId, int brokers) implements ControllerRequest {
-    public static final String NAME = "__consumer_offsets";
+  record CreateInternalTopic(String name, UUID topicId, int partitions, int brokers)
+      implements ControllerRequest {
+    /** Can never change in a cluster, because it decides which coordinator an id has. */
+    public static final int PARTITIONS = 8;
 
     @Override
     public Access access() {

@@ -2,6 +2,7 @@ package io.tidemark.protocol;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import java.util.UUID;
 
 /**
@@ -41,10 +42,45 @@ public record FetchRequest(
     long logStartOffset,
     int maxBytes,
     long highWatermark,
-    String rack)
+    String rack,
+    IsolationLevel isolation)
     implements ReplicaRequest<FetchResponse> {
 
   public static final int CONSUMER = -1;
+
+  /** A request for all records, whatever their transactions. */
+  public FetchRequest(
+      int replicaId,
+      long brokerEpoch,
+      UUID directoryId,
+      int maxWaitMs,
+      int minBytes,
+      PartitionId partition,
+      int leaderEpoch,
+      long fetchOffset,
+      long ackOffset,
+      int lastFetchedEpoch,
+      long logStartOffset,
+      int maxBytes,
+      long highWatermark,
+      String rack) {
+    this(
+        replicaId,
+        brokerEpoch,
+        directoryId,
+        maxWaitMs,
+        minBytes,
+        partition,
+        leaderEpoch,
+        fetchOffset,
+        ackOffset,
+        lastFetchedEpoch,
+        logStartOffset,
+        maxBytes,
+        highWatermark,
+        rack,
+        IsolationLevel.READ_UNCOMMITTED);
+  }
 
   /** Creates a reader's request. Readers are not replicas and acknowledge nothing. */
   public static FetchRequest reader(
@@ -68,25 +104,19 @@ public record FetchRequest(
 
   /** Returns the same request for a reader that prefers a replica in its own rack. */
   public FetchRequest in(String readersRack) {
-    return new FetchRequest(
-        replicaId,
-        brokerEpoch,
-        directoryId,
-        maxWaitMs,
-        minBytes,
-        partition,
-        leaderEpoch,
-        fetchOffset,
-        ackOffset,
-        lastFetchedEpoch,
-        logStartOffset,
-        maxBytes,
-        highWatermark,
-        readersRack);
+    return with(lastFetchedEpoch, readersRack, isolation);
   }
 
   /** Returns the same request for a reader whose last record has this epoch (KIP-320). */
   public FetchRequest after(int epoch) {
+    return with(epoch, rack, isolation);
+  }
+
+  public FetchRequest with(IsolationLevel level) {
+    return with(lastFetchedEpoch, rack, level);
+  }
+
+  private FetchRequest with(int epoch, String readersRack, IsolationLevel level) {
     return new FetchRequest(
         replicaId,
         brokerEpoch,
@@ -101,7 +131,12 @@ public record FetchRequest(
         logStartOffset,
         maxBytes,
         highWatermark,
-        rack);
+        readersRack,
+        level);
+  }
+
+  public boolean readsCommitted() {
+    return isolation == IsolationLevel.READ_COMMITTED;
   }
 
   public boolean isFromReplica() {

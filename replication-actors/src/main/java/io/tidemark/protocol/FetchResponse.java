@@ -1,17 +1,18 @@
 package io.tidemark.protocol;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogState;
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
  * @param highWatermark of the answering replica; −1 on an error
- * @param lastStableOffset equals highWatermark, because there are no transactions yet
+ * @param lastStableOffset all transactions that began below it have ended; −1 on an error
  * @param logStartOffset −1 on an error
  * @param diverging where the two logs diverge; null when they do not (KIP-595)
  * @param currentLeader the leader that the answering replica knows, so that the client can switch
  *     to it (KIP-951)
- * @param abortedTransactions empty, because there are no transactions yet
+ * @param abortedTransactions those with batches in this answer, for a reader of committed records
  * @param preferredReadReplica a closer replica for the reader; −1 for none (KIP-392)
  * @param records whole v2 batches; must never be written to
  */
@@ -66,6 +67,20 @@ public record FetchResponse(
         NO_RECORDS);
   }
 
+  /** An answer without records, with the offsets of this log. */
+  public static FetchResponse of(LogState log, long highWatermark, CurrentLeader leader) {
+    return new FetchResponse(
+        ErrorCode.NONE,
+        highWatermark,
+        log.lastStableOffset(highWatermark),
+        log.startOffset(),
+        null,
+        leader,
+        List.of(),
+        -1,
+        NO_RECORDS);
+  }
+
   public FetchResponse divergingAt(int epoch, long endOffset) {
     return new FetchResponse(
         error,
@@ -94,6 +109,10 @@ public record FetchResponse(
   }
 
   public FetchResponse withRecords(ByteBuffer newRecords) {
+    return withRecords(newRecords, abortedTransactions);
+  }
+
+  public FetchResponse withRecords(ByteBuffer newRecords, List<AbortedTransaction> aborted) {
     return new FetchResponse(
         error,
         highWatermark,
@@ -101,7 +120,7 @@ public record FetchResponse(
         logStartOffset,
         diverging,
         currentLeader,
-        abortedTransactions,
+        aborted,
         preferredReadReplica,
         newRecords);
   }

@@ -5,12 +5,17 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
 import java.util.List;
+import java.util.Objects;
 
 /** Requests from the members of a consumer group to its coordinator. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = GroupRequest.Heartbeat.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = GroupRequest.ListGroups.class, name = "list-groups"),
+  @JsonSubTypes.Type(
+      value = GroupRequest.CommitInTransaction.class,
+      name = "commit-in-transaction"),
+  @JsonSubTypes.Type(value = GroupRequest.WriteMarker.class, name = "write-marker"),
   @JsonSubTypes.Type(value = GroupRequest.Leave.class, name = "leave"),
   @JsonSubTypes.Type(value = GroupRequest.CommitOffsets.class, name = "commit-offsets"),
   @JsonSubTypes.Type(value = GroupRequest.FetchOffsets.class, name = "fetch-offsets")
@@ -71,7 +76,38 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       long version,
       long sequence,
       List<CommittedOffset> offsets)
-      implements GroupRequest {}
+      implements GroupRequest {
+    public CommitOffsets with(List<CommittedOffset> others) {
+      return new CommitOffsets(groupId, memberId, generation, version, sequence, others);
+    }
+  }
+
+  /** Stores offsets that count when the producer's transaction commits (KIP-447). */
+  record CommitInTransaction(CommitOffsets commit, TransactionalProducer producer)
+      implements GroupRequest {
+    public CommitInTransaction {
+      Objects.requireNonNull(commit, "commit");
+      Objects.requireNonNull(producer, "producer");
+    }
+
+    @Override
+    public String groupId() {
+      return commit.groupId();
+    }
+  }
+
+  /** Ends a transaction for all groups of a coordinator. */
+  record WriteMarker(WriteMarkerRequest request) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return "";
+    }
+
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
 
   /** Requests the group's committed offsets. */
   record FetchOffsets(String groupId) implements GroupRequest {

@@ -47,8 +47,10 @@ public sealed interface GroupResponse extends Response {
 
   /**
    * @param offsets the offsets of all partitions for which the group has committed one
+   * @param unstable partitions whose offsets an open transaction may still change
    */
-  record OffsetsFetched(ErrorCode error, List<CommittedOffset> offsets) implements GroupResponse {}
+  record OffsetsFetched(ErrorCode error, List<CommittedOffset> offsets, List<PartitionId> unstable)
+      implements GroupResponse {}
 
   /**
    * @param groups sorted by ID

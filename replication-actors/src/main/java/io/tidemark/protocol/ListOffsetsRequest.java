@@ -2,6 +2,7 @@ package io.tidemark.protocol;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 
 /**
  * Requests the offset at a position in the log (KIP-79).
@@ -10,13 +11,25 @@ import io.tidemark.common.ErrorCode;
  * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
  */
 public record ListOffsetsRequest(
-    PartitionId partition, int leaderEpoch, Position position, long timestamp)
+    PartitionId partition,
+    int leaderEpoch,
+    Position position,
+    long timestamp,
+    IsolationLevel isolation)
     implements ReplicaRequest<ListOffsetsResponse> {
+  /** A request that ignores transactions. */
+  public ListOffsetsRequest(
+      PartitionId partition, int leaderEpoch, Position position, long timestamp) {
+    this(partition, leaderEpoch, position, timestamp, IsolationLevel.READ_UNCOMMITTED);
+  }
 
   /** A position in the log. */
   public enum Position {
     EARLIEST,
-    /** The offset of the next record that readers will see, which is the high watermark. */
+    /**
+     * The offset of the next record that readers will see, which is the high watermark or the last
+     * stable offset.
+     */
     LATEST,
     /** The first record with this timestamp or a later one. */
     AT_TIME

@@ -12,9 +12,19 @@ import java.nio.ByteBuffer;
  *     coordinator sets it, because its decisions are valid only in their epoch
  * @param acks the condition for the answer
  * @param batches whole v2 batches with base offset 0; the leader copies them
+ * @param transaction the producer of a transactional batch; null otherwise
  */
-public record ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, ByteBuffer batches)
+public record ProduceRequest(
+    PartitionId partition,
+    int leaderEpoch,
+    Acks acks,
+    ByteBuffer batches,
+    TransactionalProducer transaction)
     implements ReplicaRequest<ProduceResponse> {
+  /** A request outside of transactions. */
+  public ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, ByteBuffer batches) {
+    this(partition, leaderEpoch, acks, batches, null);
+  }
 
   /** A request for any epoch. */
   public ProduceRequest(PartitionId partition, Acks acks, ByteBuffer batches) {
@@ -22,7 +32,7 @@ public record ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, 
   }
 
   public ProduceRequest withBatches(ByteBuffer others) {
-    return new ProduceRequest(partition, leaderEpoch, acks, others);
+    return new ProduceRequest(partition, leaderEpoch, acks, others, transaction);
   }
 
   @Override

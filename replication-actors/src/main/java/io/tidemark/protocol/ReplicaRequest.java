@@ -16,7 +16,10 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
         OffsetsForLeaderEpochRequest,
         ListOffsetsRequest,
         DeleteRecordsRequest,
-        FetchSnapshotRequest {
+        FetchSnapshotRequest,
+        CoordinatorRequest,
+        WriteMarkerRequest,
+        DescribeProducersRequest {
 
   PartitionId partition();
 

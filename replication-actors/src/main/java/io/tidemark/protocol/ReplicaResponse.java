@@ -7,4 +7,6 @@ public sealed interface ReplicaResponse extends Response
         OffsetsForLeaderEpochResponse,
         ListOffsetsResponse,
         DeleteRecordsResponse,
-        FetchSnapshotResponse {}
+        FetchSnapshotResponse,
+        TransactionResponse,
+        DescribeProducersResponse {}

@@ -6,7 +6,18 @@ import java.util.regex.Pattern;
 public final class TopicName {
   private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
+  /** The internal topic of consumer groups. */
+  public static final String GROUPS = "__consumer_offsets";
+
+  /** The internal topic of transactions. */
+  public static final String TRANSACTIONS = "__transaction_state";
+
   private TopicName() {}
+
+  /** Returns whether only coordinators write to the topic. */
+  public static boolean isInternal(String name) {
+    return GROUPS.equals(name) || TRANSACTIONS.equals(name);
+  }
 
   /**
    * Describes why a name is invalid and what is allowed; null for a valid name.

@@ -24,7 +24,7 @@ final class DelayedReads {
     }
     long deadline = step.now() + request.maxWaitMs() * ReplicaSettings.NANOS_PER_MS;
     DelayedFetch fetch = new DelayedFetch(token, request, deadline, log.bytes());
-    if (offset < head.highWatermark() || request.maxWaitMs() <= 0 || !delayed.add(fetch)) {
+    if (offset < limitOf(request, head) || request.maxWaitMs() <= 0 || !delayed.add(fetch)) {
       answer(fetch, head, log, step);
     }
   }
@@ -33,7 +33,7 @@ final class DelayedReads {
     for (DelayedFetch fetch :
         delayed.take(
             p ->
-                p.request().fetchOffset() < head.highWatermark()
+                p.request().fetchOffset() < limitOf(p.request(), head)
                     || p.deadlineNanos() <= step.now())) {
       answer(fetch, head, log, step);
     }
@@ -41,7 +41,7 @@ final class DelayedReads {
 
   private static void answer(DelayedFetch fetch, FetchResponse head, LogState log, Step step) {
     FetchRequest request = fetch.request();
-    long limit = head.highWatermark();
+    long limit = limitOf(request, head);
     if (request.fetchOffset() < log.startOffset()) {
       // The records were deleted while the reader waited.
       step.answer(fetch.token(), outOfRange(head));
@@ -50,8 +50,19 @@ final class DelayedReads {
     step.add(
         request.fetchOffset() < limit
             ? new ReadAndAnswer(
-                fetch.token(), head, request.fetchOffset(), limit, request.maxBytes(), log, false)
+                fetch.token(),
+                head,
+                request.fetchOffset(),
+                limit,
+                request.maxBytes(),
+                log,
+                false,
+                request.readsCommitted())
             : new Answer(fetch.token(), head));
+  }
+
+  private static long limitOf(FetchRequest request, FetchResponse head) {
+    return request.readsCommitted() ? head.lastStableOffset() : head.highWatermark();
   }
 
   private static FetchResponse outOfRange(FetchResponse head) {

@@ -255,7 +255,7 @@ public final class FollowerCore {
       return false;
     }
     waitMs = settings.fetchMaxWaitMs();
-    write(new LogEvent.LogStartAdvanced(start), step);
+    write(Truncation.startAt(writer.log(), start, highWatermark, who.leaderEpoch()), step);
     return true;
   }
 
@@ -276,9 +276,21 @@ public final class FollowerCore {
       return;
     }
     leaderHighWatermark = highWatermark;
-    long end = Truncation.cutAt(log, highWatermark, epoch, endOffset);
-    reportCut(log, end, step);
-    write(new LogTruncated(end), step);
+    cut(Truncation.cutAt(log, highWatermark, epoch, endOffset), startOfLeader, step);
+  }
+
+  /**
+   * Only an unclean election removes committed markers. The follower then copies the whole log
+   * again, to learn which transactions are open.
+   */
+  private void cut(long end, long startOfLeader, Step step) {
+    reportCut(writer.log(), end, step);
+    if (end < writer.log().transactions().undoableFrom()) {
+      leaderHighWatermark = startOfLeader;
+      write(new LogRestarted(startOfLeader), step);
+    } else {
+      write(new LogTruncated(end), step);
+    }
   }
 
   private void reportCut(LogState log, long end, Step step) {
@@ -324,8 +336,7 @@ public final class FollowerCore {
       leaderHighWatermark = highWatermark;
       List<LeaderEpochs.Entry> epochs = log.epochs().entries();
       long end = Math.max(log.startOffset(), epochs.get(epochs.size() - 1).startOffset());
-      reportCut(log, end, step);
-      write(new LogTruncated(end), step);
+      cut(end, response.logStartOffset(), step);
     } else {
       backOff(step.now());
     }

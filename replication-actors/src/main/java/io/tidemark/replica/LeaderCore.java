@@ -1,6 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LeaderEpochs.OffsetsForLeaderEpoch;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
@@ -273,9 +274,15 @@ public final class LeaderCore {
         .nextHighWatermarkUpdate(policy.highWatermarkIntervalNanos(request), now);
   }
 
+  private long readableUpTo(IsolationLevel isolation) {
+    return isolation == IsolationLevel.READ_COMMITTED
+        ? writer.log().lastStableOffset(highWatermark)
+        : highWatermark;
+  }
+
   private long limitFor(FetchRequest request) {
     if (!request.isFromReplica()) {
-      return highWatermark;
+      return readableUpTo(request.isolation());
     }
     boolean inSync = replicationQuota(request) == null;
     return (inSync ? writer.withInFlight() : writer.log()).endOffset();
@@ -308,6 +315,11 @@ public final class LeaderCore {
 
   private void answer(DelayedFetch fetch, Step step) {
     FetchRequest request = fetch.request();
+    if (!request.isFromReplica() && request.fetchOffset() < writer.log().startOffset()) {
+      // The records were deleted while the reader waited.
+      fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
+      return;
+    }
     if (mayRead(request, step.now()) && request.fetchOffset() >= writer.log().endOffset()) {
       ByteBuffer records = writer.inFlight(request.fetchOffset(), request.maxBytes());
       step.answer(fetch.token(), head().withRecords(records));
@@ -322,7 +334,8 @@ public final class LeaderCore {
               Math.min(limitFor(request), writer.log().endOffset()),
               request.maxBytes(),
               writer.log(),
-              replicationQuota(request) != null));
+              replicationQuota(request) != null,
+              request.readsCommitted()));
       return;
     }
     if (request.isFromReplica()) {
@@ -375,11 +388,15 @@ public final class LeaderCore {
               : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, currentLeader());
       step.add(
           new ReplicaEffect.FindAndAnswer(
-              token, notFound, request.timestamp(), highWatermark, writer.log()));
+              token,
+              notFound,
+              request.timestamp(),
+              readableUpTo(request.isolation()),
+              writer.log()));
       return;
     }
     boolean earliest = request.position() == Position.EARLIEST;
-    long offset = earliest ? writer.log().startOffset() : highWatermark;
+    long offset = earliest ? writer.log().startOffset() : readableUpTo(request.isolation());
     step.answer(
         token,
         error == ErrorCode.NONE
@@ -418,7 +435,7 @@ public final class LeaderCore {
   }
 
   private FetchResponse head() {
-    return FetchResponse.of(highWatermark, writer.log().startOffset(), self, epoch);
+    return FetchResponse.of(writer.log(), highWatermark, currentLeader());
   }
 
   private void fail(long token, ErrorCode error, Step step) {

@@ -76,6 +76,14 @@ public final class LocalReplicas {
    * @param <A> type of the response
    */
   public <A extends ReplicaResponse> void ask(ReplicaRequest<A> request, Consumer<A> answer) {
+    ask(request, false, answer);
+  }
+
+  /**
+   * @param internal whether the request comes from a coordinator of this broker
+   */
+  public <A extends ReplicaResponse> void ask(
+      ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
     Running found = running.get(request.partition());
     Pending<A> pending = new Pending<>(request, answer);
     if (found == null) {
@@ -88,6 +96,7 @@ public final class LocalReplicas {
         .tell(
             PartitionReplica.Request.of(
                 request,
+                internal,
                 response -> {
                   if (found.pending().remove(pending)) {
                     answer.accept(response);

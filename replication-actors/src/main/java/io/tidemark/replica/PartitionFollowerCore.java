@@ -7,6 +7,7 @@ import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TransactionResponse;
 
 /**
  * Follows a partition's leader during one epoch: {@link FollowerCore} with a throttle, and with
@@ -42,7 +43,7 @@ final class PartitionFollowerCore implements Role.Active {
   private FetchResponse head() {
     FollowerCore.Following who = follower.following();
     return FetchResponse.of(
-        highWatermark(), writer.log().startOffset(), who.leader(), who.leaderEpoch());
+        writer.log(), highWatermark(), new CurrentLeader(who.leader(), who.leaderEpoch()));
   }
 
   @Override
@@ -51,7 +52,7 @@ final class PartitionFollowerCore implements Role.Active {
       follower.fetchAnswered(requestId, fetched, step);
     } else if (response instanceof OffsetsForLeaderEpochResponse end) {
       follower.offsetsForLeaderEpochAnswered(requestId, end, step);
-    } else {
+    } else if (!(response instanceof TransactionResponse)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
   }

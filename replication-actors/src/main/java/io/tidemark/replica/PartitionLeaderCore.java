@@ -3,10 +3,12 @@ package io.tidemark.replica;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
-import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
+import io.tidemark.protocol.DescribeProducersRequest;
+import io.tidemark.protocol.DescribeProducersResponse;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ListOffsetsRequest;
@@ -16,6 +18,8 @@ import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.WriteMarkerRequest;
 
 /**
  * Leads a partition during one epoch: {@link LeaderCore} with in-sync replicas and produce
@@ -30,6 +34,7 @@ final class PartitionLeaderCore implements Role.Active {
   private final LogStart logStart;
   private final LeadershipCheck leadership;
   private final PendingProduces pendingProduces;
+  private final PartitionTransactions transactions;
   private long nextLagCheck;
 
   PartitionLeaderCore(
@@ -47,7 +52,8 @@ final class PartitionLeaderCore implements Role.Active {
             isr,
             new PartitionFetchPolicy(isr, from.throttle()),
             from.highWatermark());
-    this.pendingProduces = new PendingProduces(self, epoch, settings, writer);
+    this.pendingProduces = new PendingProduces(leader, isr, settings, writer);
+    this.transactions = new PartitionTransactions(pendingProduces, settings, isr.nextRequestId());
     this.logStart = new LogStart(leader, isr, writer);
     this.leadership = new LeadershipCheck(leader, isr, settings, isr.nextRequestId());
     for (int replica : view.state().replicas()) {
@@ -77,7 +83,8 @@ final class PartitionLeaderCore implements Role.Active {
 
   @Override
   public long nextRequestId() {
-    return Math.max(isr.nextRequestId(), leadership.nextRequestId());
+    return Math.max(
+        isr.nextRequestId(), Math.max(leadership.nextRequestId(), transactions.nextRequestId()));
   }
 
   /** Handles a request for this partition. Every request gets an answer, immediately or later. */
@@ -93,12 +100,30 @@ final class PartitionLeaderCore implements Role.Active {
       listOffsets(ask, list, step);
     } else if (request instanceof DeleteRecordsRequest delete) {
       deleteRecords(ask, delete, step);
+    } else if (request instanceof WriteMarkerRequest marker && !isr.view().topic().internal()) {
+      if (requireStarted(ask, step)) {
+        transactions.writeMarker(ask, marker, step);
+        leader.answerDelayed(step);
+      }
+    } else if (request instanceof WriteMarkerRequest || request instanceof CoordinatorRequest) {
+      step.add(new ReplicaEffect.Forward(ask.token(), request));
+    } else if (request instanceof DescribeProducersRequest) {
+      step.answer(ask.token(), DescribeProducersResponse.of(writer.log().producers()));
     } else {
       throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
     }
   }
 
   private void produce(ReplicaInput.Asked ask, ProduceRequest request, Step step) {
+    Write write = requireStarted(ask, step) ? pendingProduces.validate(ask, request, step) : null;
+    if (write != null) {
+      transactions.produce(write, step);
+      leader.answerDelayed(step);
+    }
+  }
+
+  private boolean requireStarted(ReplicaInput.Asked ask, Step step) {
+    ReplicaRequest<?> request = ask.request();
     ErrorCode error =
         leader.isStarted()
             ? leader.checkEpoch(request.leaderEpoch())
@@ -106,10 +131,8 @@ final class PartitionLeaderCore implements Role.Active {
     if (error != ErrorCode.NONE) {
       String reason = "the leader is still starting, or its epoch has changed; nothing was written";
       step.answer(ask.token(), request.refused(error, leader.currentLeader(), reason));
-      return;
     }
-    pendingProduces.produce(ask, request, isr, leader.highWatermark(), step);
-    leader.answerDelayed(step);
+    return error == ErrorCode.NONE;
   }
 
   private void fetch(ReplicaInput.Asked ask, FetchRequest request, Step step) {
@@ -118,7 +141,7 @@ final class PartitionLeaderCore implements Role.Active {
     } else if (leader.fetch(ask.token(), request, step)) {
       isr.maybeExpand(request.replicaId(), leader, step);
       logStart.confirm(step);
-      pendingProduces.advanced(leader.highWatermark(), step);
+      pendingProduces.advanced(step);
     }
   }
 
@@ -142,6 +165,9 @@ final class PartitionLeaderCore implements Role.Active {
   public void answered(long requestId, ReplicaResponse response, Step step) {
     if (response instanceof OffsetsForLeaderEpochResponse confirmation) {
       leadership.answered(requestId, confirmation, step);
+    } else if (response instanceof TransactionResponse verification) {
+      transactions.answered(requestId, verification, step);
+      leader.answerDelayed(step);
     }
   }
 
@@ -154,11 +180,10 @@ final class PartitionLeaderCore implements Role.Active {
   public void persisted(LogEvent event, Step step) {
     if (event instanceof LeaderEpochStarted started && started.epoch() == leader.epoch()) {
       leader.epochStarted();
-    } else if (event instanceof BatchesAppended appended) {
-      pendingProduces.persisted(appended);
     }
+    pendingProduces.persisted(event);
     logStart.persisted(step);
-    pendingProduces.flush(leader.highWatermark(), step);
+    pendingProduces.flush(step);
     advance(step);
   }
 
@@ -190,7 +215,7 @@ final class PartitionLeaderCore implements Role.Active {
   private void advance(Step step) {
     isr.maybeRecover(leader, step);
     leader.advance(step);
-    pendingProduces.advanced(leader.highWatermark(), step);
+    pendingProduces.advanced(step);
   }
 
   /** Applies metadata with the same leader epoch, and keeps what is known about the followers. */
@@ -240,6 +265,7 @@ final class PartitionLeaderCore implements Role.Active {
     }
     isr.timePassed(leader, step);
     pendingProduces.timePassed(step);
+    transactions.timePassed(step);
     leadership.timePassed(step);
     logStart.confirm(step);
     advance(step);
@@ -253,7 +279,9 @@ final class PartitionLeaderCore implements Role.Active {
   public long nextDeadline(long now) {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
     return Math.min(
-        Math.min(Math.min(nextLagCheck, silence), isr.nextDeadline()),
+        Math.min(
+            Math.min(nextLagCheck, silence),
+            Math.min(isr.nextDeadline(), transactions.nextDeadline())),
         Math.min(
             Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),
             Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));
@@ -265,6 +293,7 @@ final class PartitionLeaderCore implements Role.Active {
     leader.end(error, step);
     logStart.end(error, step);
     leadership.end(error, step);
+    transactions.end(error, message, step);
     pendingProduces.end(error, message, step);
   }
 }

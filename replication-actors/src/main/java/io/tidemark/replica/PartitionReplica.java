@@ -23,6 +23,12 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.replica.ReplicaNotice.AskCoordinator;
+import io.tidemark.replica.ReplicaNotice.DamageFound;
+import io.tidemark.replica.ReplicaNotice.ReplicaErased;
+import io.tidemark.replica.ReplicaNotice.ReplicaFailed;
+import io.tidemark.replica.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.ReplicaNotice.ViewTaken;
 import io.tidemark.request.RequestGate;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.Callers;
@@ -59,10 +65,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> answer)
       implements ReplicaMessage.Local {
 
-    /** A request from any caller. */
     @SuppressWarnings("unchecked")
-    static <A extends ReplicaResponse> Request of(ReplicaRequest<A> request, Consumer<A> answer) {
-      return new Request(request, false, response -> answer.accept((A) response));
+    static <A extends ReplicaResponse> Request of(
+        ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
+      return new Request(request, internal, response -> answer.accept((A) response));
     }
   }
 
@@ -374,29 +380,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return Behaviors.stopped();
   }
 
-  /**
-   * Tells the broker that this replica's log failed and the replica has stopped.
-   *
-   * @param ledEpoch the epoch in which it was the leader; −1 for none. It must not lead that epoch
-   *     again
-   * @param damaged whether the log has lost records
-   */
-  public record ReplicaFailed(PartitionId partition, int ledEpoch, String reason, boolean damaged)
-      implements BrokerMessage.Local {}
-
-  /** Tells the broker that this replica runs, but some records in its log are unreadable. */
-  public record DamageFound(PartitionId partition, String reason) implements BrokerMessage.Local {}
-
-  /** Tells the broker that this replica has started and recovered its log. */
-  public record ReplicaRecovered(PartitionId partition) implements BrokerMessage.Local {}
-
-  /** Tells the broker that this replica and its data are deleted. */
-  public record ReplicaErased(PartitionId partition) implements BrokerMessage.Local {}
-
-  /** Tells the broker that the metadata has arrived. */
-  public record ViewTaken(PartitionId partition, PartitionView view)
-      implements BrokerMessage.Local {}
-
   private Behavior<ReplicaMessage> onStop(Stop stop) {
     return Behaviors.stopped();
   }
@@ -434,6 +417,19 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
           .tell(
               new BrokerMessage.AskController(
                   propose.requestId(), propose.request(), controllerAnswers));
+    } else if (effect instanceof ReplicaEffect.Forward forward) {
+      node.broker()
+          .tell(
+              new AskCoordinator(forward.request(), pendingRequests.take(forward.token())::accept));
+    } else if (effect instanceof ReplicaEffect.Verify verify) {
+      ActorRef<ReplicaMessage> self = getContext().getSelf();
+      node.broker()
+          .tell(
+              new AskCoordinator(
+                  verify.request(),
+                  it ->
+                      self.tell(
+                          new ReplicaMessage.Reply(verify.requestId(), (ReplicaResponse) it))));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       getContext().getSelf().tell(new CheckRetention());
     } else if (effect instanceof ReplicaEffect.Report report) {

@@ -2,11 +2,11 @@ package io.tidemark.replica;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogState;
 import io.tidemark.log.ProducerStates;
 import io.tidemark.log.ProducerStates.Verdict;
-import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.CorruptRecordException;
@@ -31,8 +31,8 @@ final class PendingProduces {
   private record Waiting(
       long token, Acks acks, long baseOffset, long endOffset, long deadlineNanos) {}
 
-  private final int self;
-  private final int leaderEpoch;
+  private final LeaderCore leader;
+  private final InSyncReplicas isr;
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private final GatheredBatches gathered;
@@ -42,10 +42,11 @@ final class PendingProduces {
 
   private int pendingBytes;
 
-  PendingProduces(int self, int leaderEpoch, ReplicaSettings settings, LogWriter writer) {
-    this.self = self;
-    this.leaderEpoch = leaderEpoch;
-    this.gathered = new GatheredBatches(leaderEpoch, writer.log().endOffset());
+  PendingProduces(
+      LeaderCore leader, InSyncReplicas isr, ReplicaSettings settings, LogWriter writer) {
+    this.leader = leader;
+    this.isr = isr;
+    this.gathered = new GatheredBatches(leader.epoch(), writer.log().endOffset());
     this.settings = settings;
     this.writer = writer;
     this.producers = writer.log().producers();
@@ -54,53 +55,76 @@ final class PendingProduces {
   /** How long a write may wait for the in-sync replicas before its result counts as unknown. */
   private static final long ACKS_TIMEOUT_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
 
-  void produce(
-      ReplicaInput.Asked ask,
-      ProduceRequest request,
-      InSyncReplicas isr,
-      long highWatermark,
-      Step step) {
+  /** Checks a request by itself. Returns null when it has refused the request. */
+  Write validate(ReplicaInput.Asked ask, ProduceRequest request, Step step) {
     long token = ask.token();
     TopicRules topic = isr.view().topic();
+    if (ask.internal() && request.batches().remaining() <= topic.maxBatchBytes()) {
+      // A coordinator of this process has just built the batch.
+      return new Write(
+          ask, request, RecordBatch.at(request.batches(), request.batches().position()));
+    }
     if (topic.internal() && !ask.internal()) {
       fail(
           token,
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "only brokers can write to this internal topic",
           step);
-      return;
+      return null;
     }
-    RecordBatch batch;
     try {
       List<RecordBatch> batches =
           RecordBatches.validateProduced(request.batches(), topic.maxBatchBytes());
-      if (batches.size() != 1) {
-        fail(
-            token,
-            ErrorCode.INVALID_REQUEST,
-            batches.size() + " batches, but a produce request must have exactly 1",
-            step);
-        return;
+      if (batches.size() == 1) {
+        return new Write(ask, request, batches.get(0));
       }
-      batch = batches.get(0);
+      fail(
+          token,
+          ErrorCode.INVALID_REQUEST,
+          batches.size() + " batches, but a produce request must have exactly 1",
+          step);
     } catch (RecordTooLargeException e) {
       fail(token, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage(), step);
-      return;
     } catch (CorruptRecordException e) {
       fail(token, ErrorCode.CORRUPT_MESSAGE, e.getMessage(), step);
-      return;
     }
-    if (request.acks() == Acks.ALL && !isr.hasMinInsync()) {
+    return null;
+  }
+
+  /** The producers of the log, including all accepted batches. */
+  ProducerStates producers() {
+    return producers;
+  }
+
+  void appendMarker(long token, RecordBatch marker, Step step) {
+    if (requireMinInsync(token, step)) {
+      accept(token, Acks.ALL, marker, step);
+    }
+  }
+
+  private boolean requireMinInsync(long token, Step step) {
+    if (!isr.hasMinInsync()) {
       String message =
           "%d replicas are in sync, but min.insync.replicas requires %d"
               .formatted(isr.size(), isr.view().effectiveMinInsync());
       fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
+    }
+    return isr.hasMinInsync();
+  }
+
+  /** Checks a batch against the log, and appends it. */
+  void append(Write write, Step step) {
+    ReplicaInput.Asked ask = write.ask();
+    long token = ask.token();
+    RecordBatch batch = write.batch();
+    Acks acks = write.request().acks();
+    TopicRules topic = isr.view().topic();
+    if (acks == Acks.ALL && !requireMinInsync(token, step)) {
       return;
     }
     Verdict verdict = producers.check(batch);
     if (verdict instanceof Verdict.Duplicate duplicate) {
-      waitFor(
-          token, request, duplicate.baseOffset(), duplicate.lastOffset() + 1, highWatermark, step);
+      waitFor(token, acks, duplicate.baseOffset(), duplicate.lastOffset() + 1, step);
     } else if (verdict instanceof Verdict.OutOfOrder order) {
       String message =
           "sequence %d of producer %d is out of order; expected %d"
@@ -116,50 +140,45 @@ final class PendingProduces {
           "timestamp %d is more than %d ms ahead of the leader's clock (%d); check the record's timestamp and both clocks"
               .formatted(batch.maxTimestamp(), topic.timestampAfterMaxMs(), ask.wallClockMs());
       fail(token, ErrorCode.INVALID_TIMESTAMP, message, step);
-    } else if (pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes()
+    } else {
+      accept(token, acks, batch, step);
+    }
+  }
+
+  private void accept(long token, Acks acks, RecordBatch batch, Step step) {
+    if (pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes()
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
       String message =
           "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
               .formatted(pendingBytes, forAll.size() + forLeader.size());
       fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
-    } else {
-      accept(token, request, batch, highWatermark, step);
+      return;
     }
-  }
-
-  private void accept(
-      long token, ProduceRequest request, RecordBatch batch, long highWatermark, Step step) {
     long baseOffset = gathered.endOffset();
-    producers = producers.append(batch, baseOffset, highWatermark);
+    producers = producers.append(batch, baseOffset, leader.highWatermark());
     gathered.add(batch);
     pendingBytes += batch.sizeInBytes();
-    waitFor(token, request, baseOffset, gathered.endOffset(), highWatermark, step);
-    flush(highWatermark, step);
+    waitFor(token, acks, baseOffset, gathered.endOffset(), step);
+    flush(step);
   }
 
-  private void waitFor(
-      long token,
-      ProduceRequest request,
-      long baseOffset,
-      long end,
-      long highWatermark,
-      Step step) {
-    Waiting waiting =
-        new Waiting(token, request.acks(), baseOffset, end, step.now() + ACKS_TIMEOUT_NANOS);
-    if (holds(waiting, highWatermark)) {
+  void waitFor(long token, Acks acks, long baseOffset, long end, Step step) {
+
+    Waiting waiting = new Waiting(token, acks, baseOffset, end, step.now() + ACKS_TIMEOUT_NANOS);
+    if (holds(waiting)) {
       succeed(waiting, step);
-    } else if (request.acks() == Acks.LEADER) {
+    } else if (acks == Acks.LEADER) {
       forLeader.add(waiting);
-    } else if (request.acks() == Acks.ALL) {
+    } else if (acks == Acks.ALL) {
       forAll.add(waiting);
     }
   }
 
-  private boolean holds(Waiting waiting, long highWatermark) {
+  private boolean holds(Waiting waiting) {
     return switch (waiting.acks()) {
       case NONE -> true;
       case LEADER -> waiting.endOffset() <= writer.log().endOffset();
-      case ALL -> waiting.endOffset() <= highWatermark;
+      case ALL -> waiting.endOffset() <= leader.highWatermark();
     };
   }
 
@@ -167,30 +186,34 @@ final class PendingProduces {
    * Writes the collected batches if the disk is free. Otherwise they wait, together with further
    * batches.
    */
-  void flush(long highWatermark, Step step) {
+  void flush(Step step) {
     if (writer.isBusy() || gathered.isEmpty()) {
       return;
     }
-    writer.write(new BatchesAppended(gathered.take(), highWatermark), step);
+    writer.write(new BatchesAppended(gathered.take(), leader.highWatermark()), step);
   }
 
-  void persisted(BatchesAppended event) {
-    pendingBytes -= event.batches().remaining();
+  void persisted(LogEvent event) {
+    if (event instanceof BatchesAppended appended) {
+      pendingBytes -= appended.batches().remaining();
+    } else if (event instanceof LogEvent.LogStartAdvanced advanced) {
+      producers = producers.truncateFromStart(advanced.startOffset());
+    }
   }
 
   /** Answers writes after the log or the high watermark has advanced. */
-  void advanced(long highWatermark, Step step) {
-    answer(forLeader, highWatermark, step);
-    answer(forAll, highWatermark, step);
+  void advanced(Step step) {
+    answer(forLeader, step);
+    answer(forAll, step);
   }
 
   /**
    * Checks all waiting writes, because a retry may wait for a lower offset than the ones before it.
    */
-  private void answer(Deque<Waiting> queue, long highWatermark, Step step) {
+  private void answer(Deque<Waiting> queue, Step step) {
     for (Iterator<Waiting> all = queue.iterator(); all.hasNext(); ) {
       Waiting waiting = all.next();
-      if (holds(waiting, highWatermark)) {
+      if (holds(waiting)) {
         all.remove();
         succeed(waiting, step);
       }
@@ -202,11 +225,7 @@ final class PendingProduces {
     step.answer(
         waiting.token(),
         new ProduceResponse(
-            ErrorCode.NONE,
-            waiting.baseOffset(),
-            log.startOffset(),
-            new CurrentLeader(self, leaderEpoch),
-            ""));
+            ErrorCode.NONE, waiting.baseOffset(), log.startOffset(), leader.currentLeader(), ""));
   }
 
   void timePassed(Step step) {
@@ -231,7 +250,7 @@ final class PendingProduces {
     forAll.clear();
   }
 
-  private void fail(long token, ErrorCode error, String message, Step step) {
-    step.answer(token, ProduceResponse.failed(error, self, leaderEpoch, message));
+  void fail(long token, ErrorCode error, String message, Step step) {
+    step.answer(token, ProduceResponse.failed(error, leader.self(), leader.epoch(), message));
   }
 }

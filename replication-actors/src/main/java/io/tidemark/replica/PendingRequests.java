@@ -20,15 +20,21 @@ public final class PendingRequests {
     return token;
   }
 
+  public void answer(long token, Object response) {
+    take(token).accept(response);
+  }
+
   /**
+   * Removes a sender, whom the caller then answers.
+   *
    * @throws IllegalStateException when the request was already answered
    */
   @SuppressWarnings("unchecked")
-  public void answer(long token, Object response) {
+  public Consumer<Object> take(long token) {
     Consumer<Object> caller = (Consumer<Object>) callers.remove(token);
     if (caller == null) {
-      throw new IllegalStateException("second answer to the same request: " + response);
+      throw new IllegalStateException("second answer to request " + token);
     }
-    caller.accept(response);
+    return caller;
   }
 }

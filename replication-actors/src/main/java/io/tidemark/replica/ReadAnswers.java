@@ -62,9 +62,7 @@ public final class ReadAnswers {
   public void answer(ReplicaEffect.ReadAndAnswer read) {
     ByteBuffer cached = log.cached(read.from(), read.limit(), read.maxBytes());
     if (cached != null) {
-      answer(
-          new ReplicaEffect.Answer(read.token(), read.head().withRecords(cached)),
-          read.throttled());
+      answer(new ReplicaEffect.Answer(read.token(), read.answerWith(cached)), read.throttled());
       return;
     }
     context.pipeToSelf(
@@ -108,7 +106,7 @@ public final class ReadAnswers {
     ByteBuffer whole = RecordBatches.upToGap(records, read.from());
     return records.hasRemaining() && !whole.hasRemaining()
         ? failed(read, ErrorCode.OFFSET_OUT_OF_RANGE)
-        : read.head().withRecords(whole);
+        : read.answerWith(whole);
   }
 
   private FetchResponse lost(ReplicaEffect.ReadAndAnswer read, Throwable failure) {

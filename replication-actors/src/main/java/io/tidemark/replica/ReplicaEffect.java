@@ -2,11 +2,14 @@ package io.tidemark.replica;
 
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
+import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TransactionRequest;
+import java.nio.ByteBuffer;
 
 /**
  * An action that a replica's core requests; actions must be executed in order. The actor makes no
@@ -33,8 +36,15 @@ public sealed interface ReplicaEffect {
       long limit,
       int maxBytes,
       LogState log,
-      boolean throttled)
-      implements ReplicaEffect {}
+      boolean throttled,
+      boolean readsCommitted)
+      implements ReplicaEffect {
+    public FetchResponse answerWith(ByteBuffer records) {
+      return readsCommitted
+          ? AbortedRecords.name(head, records, log.transactions().aborted())
+          : head.withRecords(records);
+    }
+  }
 
   /**
    * Finds the first record below {@code limit} with this {@code timestamp} (ms since the epoch) or
@@ -53,6 +63,13 @@ public sealed interface ReplicaEffect {
 
   /** The replica on that broker does not answer: find it again, because it may have moved. */
   record ForgetPeer(int broker) implements ReplicaEffect {}
+
+  /** Asks the transaction coordinator. Its answer is a {@link ReplicaInput.Answered}. */
+  record Verify(long requestId, TransactionRequest.AddPartitions request)
+      implements ReplicaEffect {}
+
+  /** Passes a request to this partition's coordinator on the same broker, which answers it. */
+  record Forward(long token, ReplicaRequest<?> request) implements ReplicaEffect {}
 
   record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
 

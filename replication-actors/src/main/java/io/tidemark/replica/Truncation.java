@@ -1,6 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.log.LeaderEpochs.OffsetsForLeaderEpoch;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.ParsedBatches;
@@ -33,6 +34,18 @@ final class Truncation {
       return clamp(log, own.endOffset());
     }
     return clamp(log, Math.min(own.endOffset(), leaderEnd));
+  }
+
+  /**
+   * The event that deletes a follower's records before the leader's log start. If that is all of
+   * them, nobody can compare uncommitted ones of older epochs. The log then also forgets their
+   * producers: it must not acknowledge a retry of a lost batch, or wait for a marker that it has
+   * missed.
+   */
+  static LogEvent startAt(LogState log, long start, long highWatermark, int leaderEpoch) {
+    boolean uncompared =
+        start == log.endOffset() && highWatermark < start && log.lastEpoch() < leaderEpoch;
+    return uncompared ? new LogEvent.LogRestarted(start) : new LogEvent.LogStartAdvanced(start);
   }
 
   private static long clamp(LogState log, long offset) {

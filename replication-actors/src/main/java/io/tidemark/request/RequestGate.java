@@ -74,7 +74,13 @@ public final class RequestGate {
    */
   public <A extends ReplicaResponse> void pass(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer, Consumer<Consumer<A>> next) {
-    pass(caller, request.access(topics.apply(request.partition())), request, answer, next);
+    Access access = request.access(topics.apply(request.partition()));
+    if (request instanceof ProduceRequest produce
+        && produce.transaction() != null
+        && !allows(caller, produce.transaction().access())) {
+      access = produce.transaction().access();
+    }
+    pass(caller, access, request, answer, next);
   }
 
   /** The same for a request to the controller. */
@@ -111,6 +117,8 @@ public final class RequestGate {
       return commit.offsets().stream()
           .filter(it -> it.partition() != null)
           .map(it -> Access.topic(Operation.READ, topics.apply(it.partition())));
+    } else if (request instanceof GroupRequest.CommitInTransaction it) {
+      return Stream.concat(Stream.of(it.producer().access()), topicsOf(it.commit()));
     } else if (request instanceof GroupRequest.Heartbeat beat && beat.topics() != null) {
       return beat.topics().stream().map(topic -> Access.topic(Operation.DESCRIBE, topic));
     }
@@ -122,7 +130,9 @@ public final class RequestGate {
         it -> allows(caller, Access.topic(Operation.DESCRIBE, topics.apply(it.partition())));
     return response instanceof GroupResponse.OffsetsFetched fetched
         ? new GroupResponse.OffsetsFetched(
-            fetched.error(), fetched.offsets().stream().filter(isVisible).toList())
+            fetched.error(),
+            fetched.offsets().stream().filter(isVisible).toList(),
+            fetched.unstable())
         : response;
   }
 

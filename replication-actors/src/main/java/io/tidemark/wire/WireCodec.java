@@ -1,7 +1,11 @@
 package io.tidemark.wire;
 
+import io.tidemark.protocol.CborCodec;
+import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
+import io.tidemark.protocol.DescribeProducersRequest;
+import io.tidemark.protocol.DescribeProducersResponse;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchSnapshotRequest;
@@ -12,14 +16,18 @@ import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.record.NewerVersionException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The wire format of one type of request or response.
@@ -61,14 +69,23 @@ record WireCodec<T>(
           of('d', DeleteRecordsResponse.class, WireFormat::put, WireFormat::deleteRecordsResponse),
           of('S', FetchSnapshotRequest.class, WireFormat::put, WireFormat::fetchSnapshotRequest),
           of('s', FetchSnapshotResponse.class, WireFormat::put, WireFormat::fetchSnapshotResponse)
-              .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes));
+              .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
+          cbor('T', CoordinatorRequest.class),
+          cbor('t', TransactionResponse.class),
+          cbor('M', WriteMarkerRequest.class),
+          cbor('R', DescribeProducersRequest.class),
+          cbor('r', DescribeProducersResponse.class));
 
+  private static final Map<Class<?>, CborCodec<?>> CBOR = new ConcurrentHashMap<>();
   private static final Map<Class<?>, WireCodec<?>> BY_TYPE = new HashMap<>();
   private static final WireCodec<?>[] BY_KIND = new WireCodec<?>[Byte.MAX_VALUE + 1];
 
   static {
     for (WireCodec<?> codec : ALL) {
       BY_TYPE.put(codec.type, codec);
+      if (codec.type.isSealed()) {
+        Stream.of(codec.type.getPermittedSubclasses()).forEach(it -> BY_TYPE.put(it, codec));
+      }
       BY_KIND[codec.kind] = codec;
     }
   }
@@ -76,6 +93,25 @@ record WireCodec<T>(
   private static <T> WireCodec<T> of(
       char kind, Class<T> type, BiConsumer<ByteBuffer, T> writer, Function<ByteBuffer, T> reader) {
     return new WireCodec<>((byte) kind, type, writer, reader, null, null);
+  }
+
+  /** For messages that are rare compared with batches. They have no fields, only a tail. */
+  private static <T> WireCodec<T> cbor(char kind, Class<T> type) {
+    return of(kind, type, (out, body) -> {}, in -> null)
+        .with(
+            body -> ByteBuffer.wrap(cborOf(type).encode(body)),
+            (none, tail) -> {
+              byte[] bytes = new byte[tail.remaining()];
+              tail.get(bytes);
+              return cborOf(type).decode(bytes);
+            });
+  }
+
+  /** Created at the first use, so that nodes without transactions start no slower. */
+  @SuppressWarnings("unchecked")
+  private static <T> CborCodec<T> cborOf(Class<T> type) {
+    return (CborCodec<T>)
+        CBOR.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
   }
 
   private WireCodec<T> with(

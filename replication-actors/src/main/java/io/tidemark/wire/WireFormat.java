@@ -2,6 +2,7 @@ package io.tidemark.wire;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
@@ -20,6 +21,7 @@ import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Fields;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -49,6 +51,7 @@ final class WireFormat {
     out.putInt(r.lastFetchedEpoch()).putLong(r.logStartOffset()).putInt(r.maxBytes());
     out.putLong(r.highWatermark());
     put(out, r.rack());
+    out.put((byte) r.isolation().ordinal());
   }
 
   static FetchRequest fetchRequest(ByteBuffer in) {
@@ -69,7 +72,12 @@ final class WireFormat {
         in.getLong(),
         in.getInt(),
         in.getLong(),
-        text(in));
+        text(in),
+        isolation(in));
+  }
+
+  private static IsolationLevel isolation(ByteBuffer in) {
+    return IsolationLevel.values()[in.get()];
   }
 
   static void put(ByteBuffer out, FetchResponse r) {
@@ -109,10 +117,24 @@ final class WireFormat {
   static void put(ByteBuffer out, ProduceRequest r) {
     put(out, r.partition());
     out.putInt(r.leaderEpoch()).put((byte) r.acks().ordinal());
+    TransactionalProducer producer = r.transaction();
+    out.put((byte) (producer == null ? 0 : 1));
+    if (producer != null) {
+      put(out, producer.transactionalId());
+      out.putLong(producer.producerId()).putShort(producer.epoch());
+      out.put((byte) (producer.legacy() ? 1 : 0));
+    }
   }
 
   static ProduceRequest produceRequest(ByteBuffer in) {
-    return new ProduceRequest(partition(in), in.getInt(), Acks.values()[in.get()], NOTHING);
+    return new ProduceRequest(
+        partition(in),
+        in.getInt(),
+        Acks.values()[in.get()],
+        NOTHING,
+        in.get() == 0
+            ? null
+            : new TransactionalProducer(text(in), in.getLong(), in.getShort(), in.get() != 0));
   }
 
   static void put(ByteBuffer out, ProduceResponse r) {
@@ -188,11 +210,12 @@ final class WireFormat {
   static void put(ByteBuffer out, ListOffsetsRequest r) {
     put(out, r.partition());
     out.putInt(r.leaderEpoch()).put((byte) r.position().ordinal()).putLong(r.timestamp());
+    out.put((byte) r.isolation().ordinal());
   }
 
   static ListOffsetsRequest listOffsetsRequest(ByteBuffer in) {
     return new ListOffsetsRequest(
-        partition(in), in.getInt(), Position.values()[in.get()], in.getLong());
+        partition(in), in.getInt(), Position.values()[in.get()], in.getLong(), isolation(in));
   }
 
   static void put(ByteBuffer out, ListOffsetsResponse r) {

@@ -20,7 +20,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.LocalReplicas;
-import io.tidemark.replica.PartitionReplica.ReplicaFailed;
+import io.tidemark.replica.ReplicaNotice.ReplicaFailed;
 import io.tidemark.request.Authorizer;
 import io.tidemark.request.RequestGate;
 import io.tidemark.wire.BrokerMessage;
@@ -104,6 +104,7 @@ class BrokerNodeTest {
                     moved -> {},
                     1,
                     GroupSettings.DEFAULT,
+                    (partition, broker, replyTo) -> {},
                     new RequestGate(Authorizer.ALL, partition -> ""),
                     refused -> {})));
     broker.tell(new ControllerMoved(1, "host:1", controller.getRef()::tell));

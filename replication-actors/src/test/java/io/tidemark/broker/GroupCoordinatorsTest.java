@@ -6,14 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
-import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -35,12 +33,11 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.replica.PartitionReplica;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
-import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -89,13 +86,7 @@ class GroupCoordinatorsTest {
       return refused;
     }
 
-    synchronized void on(ReplicaMessage told) {
-      PartitionReplica.Request ask = (PartitionReplica.Request) told;
-      assertTrue(ask.internal(), "others may not write to an internal topic");
-      ask.answer().accept(answer(ask.request()));
-    }
-
-    private ReplicaResponse answer(ReplicaRequest<?> request) {
+    synchronized ReplicaResponse answer(ReplicaRequest<?> request) {
       CurrentLeader leader = new CurrentLeader(SELF, epoch);
       if (request instanceof ProduceRequest produce) {
         ErrorCode error = errors.isEmpty() ? ErrorCode.NONE : errors.poll();
@@ -174,35 +165,31 @@ class GroupCoordinatorsTest {
   private final AtomicInteger failures = new AtomicInteger();
   private ActorTestKit kit;
   private TestProbe<GroupAnswered> member;
-  private ActorRef<Coordinators.Command> coordinators;
+  private ActorRef<CoordinatorsActor.Command> coordinators;
   private long requests;
 
   @BeforeEach
   void start() {
     kit = ActorTestKit.create("groups", ConfigFactory.load());
     member = kit.createTestProbe();
-    List<ActorRef<ReplicaMessage>> refs = List.of(spawned(replica), spawned(second));
+
     coordinators =
         kit.spawn(
-            Coordinators.create(
-                new Coordinators.Setup<>(
+            CoordinatorsActor.create(
+                new CoordinatorsActor.Setup(
                     SELF,
-                    partition -> {
+                    GroupSettings.DEFAULT,
+                    (request, answer) -> {
                       if (failures.getAndDecrement() > 0) {
                         throw new IllegalStateException("fails as the test says");
                       }
-                      return refs.get(partition.partition());
+                      answer.accept(
+                          List.of(replica, second)
+                              .get(request.partition().partition())
+                              .answer(request));
                     },
-                    new GroupsKind(GroupSettings.DEFAULT))));
-  }
-
-  private ActorRef<ReplicaMessage> spawned(Replica behind) {
-    return kit.spawn(
-        Behaviors.receiveMessage(
-            message -> {
-              behind.on(message);
-              return Behaviors.same();
-            }));
+                    null,
+                    null)));
   }
 
   @AfterEach
@@ -211,7 +198,7 @@ class GroupCoordinatorsTest {
   }
 
   private void leads(int broker, int epoch) {
-    coordinators.tell(new Coordinators.ImageChanged(image(broker, epoch)));
+    coordinators.tell(new CoordinatorsActor.ImageChanged(image(broker, epoch)));
   }
 
   private static MetadataImage image(int broker, int epoch) {
@@ -219,7 +206,7 @@ class GroupCoordinatorsTest {
     MetadataImage image = MetadataImage.EMPTY;
     List<MetadataRecord> records =
         List.of(
-            new TopicCreated(CreateGroupsTopic.NAME, GROUPS, Map.of()),
+            new TopicCreated(TopicName.GROUPS, GROUPS, Map.of()),
             new PartitionChanged(
                 new PartitionId(GROUPS, 0),
                 new PartitionState(all, all, List.of(), broker, epoch, epoch, false)),
@@ -235,8 +222,9 @@ class GroupCoordinatorsTest {
   private GroupResponse ask(GroupRequest request) {
     long id = ++requests;
     coordinators.tell(
-        new Coordinators.Asked<GroupRequest, GroupResponse>(
-            request, response -> member.getRef().tell(new GroupAnswered(id, response))));
+        new CoordinatorsActor.Asked(
+            request,
+            response -> member.getRef().tell(new GroupAnswered(id, (GroupResponse) response))));
     GroupAnswered answer = member.receiveMessage(PATIENCE);
     assertEquals(id, answer.requestId());
     return answer.response();
@@ -331,7 +319,7 @@ class GroupCoordinatorsTest {
     MetadataImage one = image(SELF, 1);
     PartitionState led = one.partition(new PartitionId(GROUPS, 0));
     PartitionChanged another = new PartitionChanged(new PartitionId(GROUPS, 1), led);
-    coordinators.tell(new Coordinators.ImageChanged(one.apply(one.nextOffset(), another)));
+    coordinators.tell(new CoordinatorsActor.ImageChanged(one.apply(one.nextOffset(), another)));
     member.awaitAssert(
         PATIENCE,
         () -> {

@@ -38,7 +38,8 @@ class CommitterTest {
         new ConsumerHandle(
             consumer.ref(),
             new CompletableFuture<>(),
-            ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer()));
+            ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer()),
+            null);
   }
 
   @AfterEach

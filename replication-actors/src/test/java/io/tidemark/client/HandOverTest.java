@@ -37,7 +37,7 @@ class HandOverTest {
         new ConsumerActor.Setup(
             settings,
             Subscriptions.assignmentFromEarliest(PARTITION),
-            false,
+            ConsumerActor.Commits.BY_APPLICATION,
             null,
             memory,
             new CompletableFuture<>()),

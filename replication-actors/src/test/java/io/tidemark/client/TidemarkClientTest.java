@@ -11,6 +11,7 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.serialization.Deserializer;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
@@ -171,7 +172,11 @@ class TidemarkClientTest {
 
   @Test
   void a_closed_reader_fails_what_it_was_and_is_asked() throws Exception {
-    PartitionReader reader = get(client.patientReader(new TopicPartition("missing", 0), ""));
+    PartitionReader reader =
+        get(
+            client.patientReader(
+                new TopicPartition("missing", 0),
+                ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())));
     CompletionStage<Long> before = reader.latest();
 
     reader.close();
@@ -290,7 +295,8 @@ class TidemarkClientTest {
                         isLoading
                             ? new GroupResponse.Failed(
                                 ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "reads")
-                            : new GroupResponse.OffsetsFetched(ErrorCode.NONE, List.of())));
+                            : new GroupResponse.OffsetsFetched(
+                                ErrorCode.NONE, List.of(), List.of())));
           }
         });
 

@@ -5,10 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -50,20 +51,26 @@ class TopicCreationTest {
 
   @Test
   void theTopicOfTheGroupsComesOnceWithAsManyReplicasAsThereAreToBeAndByNobodyElse() {
-    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, error(CreateGroupsTopic.NAME, 1, 1, Map.of()));
+    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, error(TopicName.GROUPS, 1, 1, Map.of()));
     ControllerFixture young = ControllerFixture.withBrokers(1, 2);
     assertEquals(
         ErrorCode.LEADER_NOT_AVAILABLE,
-        young.ask(new CreateGroupsTopic(young.topicId(), 3)).error());
+        young.ask(new CreateInternalTopic(TopicName.GROUPS, young.topicId(), 8, 3)).error());
 
     assertEquals(
-        ErrorCode.NONE, controller.ask(new CreateGroupsTopic(controller.topicId(), 3)).error());
-    List<PartitionId> partitions = controller.image.partitionsOf(CreateGroupsTopic.NAME);
+        ErrorCode.NONE,
+        controller
+            .ask(new CreateInternalTopic(TopicName.GROUPS, controller.topicId(), 8, 3))
+            .error());
+    List<PartitionId> partitions = controller.image.partitionsOf(TopicName.GROUPS);
     assertEquals(
-        ErrorCode.NONE, controller.ask(new CreateGroupsTopic(controller.topicId(), 3)).error());
+        ErrorCode.NONE,
+        controller
+            .ask(new CreateInternalTopic(TopicName.GROUPS, controller.topicId(), 8, 3))
+            .error());
 
     assertEquals(8, partitions.size());
-    assertEquals(partitions, controller.image.partitionsOf(CreateGroupsTopic.NAME));
+    assertEquals(partitions, controller.image.partitionsOf(TopicName.GROUPS));
     assertEquals(3, controller.state(partitions.get(0)).replicas().size());
   }
 

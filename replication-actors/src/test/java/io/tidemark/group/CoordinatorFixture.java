@@ -67,7 +67,7 @@ final class CoordinatorFixture {
   }
 
   void lead(int epoch, int partitions) {
-    core = GroupCoordinator.create(epoch, settings);
+    core = GroupCoordinator.create(new PartitionId(new UUID(9, 9), 0), epoch, settings);
     topic(partitions);
     perform(core.start());
   }

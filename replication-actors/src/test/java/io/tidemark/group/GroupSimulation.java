@@ -65,6 +65,7 @@ public final class GroupSimulation {
       this.broker = broker;
       this.core =
           GroupCoordinator.create(
+              new PartitionId(new UUID(9, 9), 0),
               epoch,
               new GroupSettings(
                   60,

@@ -71,8 +71,7 @@ final class SimulatedShell {
       answer(node, answer.token(), id -> new QuorumInput.Answered(id, answer.response()));
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       ByteBuffer records = node.disk.read(read.from(), read.limit(), read.maxBytes());
-      answer(
-          node, read.token(), id -> new QuorumInput.Answered(id, read.head().withRecords(records)));
+      answer(node, read.token(), id -> new QuorumInput.Answered(id, read.answerWith(records)));
     }
   }
 

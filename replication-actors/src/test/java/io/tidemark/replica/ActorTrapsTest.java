@@ -366,7 +366,7 @@ class ActorTrapsTest {
 
     assertEquals(ErrorCode.NONE, answer().error());
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
-    assertEquals(0, told(PartitionReplica.ReplicaFailed.class).ledEpoch());
+    assertEquals(0, told(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
   }
 
@@ -378,7 +378,7 @@ class ActorTrapsTest {
     FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
     fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
 
-    assertEquals(-1, told(PartitionReplica.ReplicaFailed.class).ledEpoch());
+    assertEquals(-1, told(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
   }
 
@@ -406,7 +406,7 @@ class ActorTrapsTest {
     produce(Acks.LEADER, batch("lost"));
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
     produce(Acks.LEADER, batch("later"));
-    assertEquals(0, told(PartitionReplica.ReplicaFailed.class).ledEpoch());
+    assertEquals(0, told(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
     produced.expectNoMessage(Duration.ZERO);
     disk.repair();

@@ -253,7 +253,7 @@ final class ReplicaScenario {
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       ByteBuffer records =
           replica.disk.read(read.log(), read.from(), read.limit(), read.maxBytes());
-      answered(replica.id, read.token(), read.head().withRecords(records));
+      answered(replica.id, read.token(), read.answerWith(records));
       if (read.throttled()) {
         input(replica.id, new ReplicaInput.RecordsSent(records.remaining()));
       }

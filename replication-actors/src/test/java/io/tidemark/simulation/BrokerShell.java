@@ -45,6 +45,9 @@ final class BrokerShell {
   /** Null where nothing needs a lease. */
   private final SessionShell sessions;
 
+  /** Null in profiles without coordinators. */
+  final CoordinatorsShell coordinators;
+
   private int controller = -1;
   private long nextToken;
   private long toldAt;
@@ -78,6 +81,7 @@ final class BrokerShell {
                 node.aside(),
                 sim.shape.voters(),
                 sim.chance::uuid));
+    this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorsShell(this) : null;
     this.sessions = sim.profile == Profile.LEASES ? new SessionShell(this) : null;
   }
 
@@ -136,6 +140,9 @@ final class BrokerShell {
       sessions.imageChanged(newer);
     }
     give(new BrokerInput.MetadataChanged(newer));
+    if (coordinators != null) {
+      coordinators.imageChanged(newer);
+    }
   }
 
   void controllerMoved(int leader) {

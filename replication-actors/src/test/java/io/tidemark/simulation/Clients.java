@@ -6,12 +6,14 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import java.util.ArrayList;
@@ -37,6 +39,9 @@ final class Clients {
     this.receipts = new Receipts(sim);
     for (Shape.TopicSpec topic : sim.shape.topics()) {
       topics.put(topic.name(), chance.uuid());
+      if (sim.profile.hasCoordinators()) {
+        continue;
+      }
       int writers = 1 + chance.below(2);
       for (int i = 0; i < writers; i++) {
         Acks acks = chance.oneOf(List.of(Acks.ALL, Acks.ALL, Acks.ALL, Acks.LEADER, Acks.NONE));
@@ -78,7 +83,15 @@ final class Clients {
     producers.forEach(ProducerClient::start);
     readers.forEach(ReaderClient::start);
     lags.forEach(LagClient::start);
-    if (sim.profile.odd) {
+    if (sim.profile.hasCoordinators()) {
+      createInternal(TopicName.GROUPS);
+      createInternal(TopicName.TRANSACTIONS);
+    }
+    if (sim.profile == Profile.TRANSACTIONS) {
+      new Copier(this, "a").start();
+      new Copier(this, "b").start();
+      new CommittedReader(this).read();
+    } else if (sim.profile.odd) {
       new RogueClient(this).start();
     }
   }
@@ -96,6 +109,15 @@ final class Clients {
             create(topic);
           }
         });
+  }
+
+  private void createInternal(String name) {
+    if (!sim.invariants.image().topicsByName().containsKey(name)) {
+      askController(
+          new CreateInternalTopic(name, topics.computeIfAbsent(name, it -> chance.uuid()), 1, 3),
+          response -> {});
+      after(100 * MS, "is the topic there?", () -> createInternal(name));
+    }
   }
 
   /** After healing: everyone can write. */

@@ -92,7 +92,7 @@ final class Ghost {
   }
 
   private void inOrder(Stored batch) {
-    if (batch.producerId() < 0) {
+    if (batch.producerId() < 0 || batch.firstSequence() < 0) {
       return;
     }
     long identity = batch.producerId() << 16 | batch.producerEpoch();

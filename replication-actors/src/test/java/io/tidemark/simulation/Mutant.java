@@ -33,6 +33,21 @@ enum Mutant {
   REFUSED_PROPOSAL_FORGOTTEN(LeaderMistakes.ForgetRefusedProposal::new),
   LATEST_OFFSET_UNCONFIRMED(LeaderMistakes.AnswerUnconfirmed::new),
   LOG_START_KEPT_AFTER_UNCLEAN_ELECTION(UncleanMistakes.KeepLogStart::new),
+  OLD_COORDINATOR_BELIEVED(TransactionMistakes.OldCoordinatorBelieved::new, Profile.SCRIPTED),
+  STABLE_AT_APPEND(TransactionMistakes.StableAtAppend::new, Profile.TRANSACTIONS),
+  MARKER_CONFIRMED_AT_APPEND(
+      TransactionMistakes.MarkerConfirmedAtAppend::new, Profile.TRANSACTIONS),
+  NO_EPOCH_BUMP(TransactionMistakes.NoEpochBump::new, Profile.TRANSACTIONS),
+  OLDER_TRANSACTION_JOINED(TransactionMistakes.OlderTransactionJoined::new, Profile.TRANSACTIONS),
+  OFFSETS_BEFORE_MARKER(TransactionMistakes.OffsetsBeforeMarker::new, Profile.TRANSACTIONS),
+  ABORTED_INDEX_NOT_TRUNCATED(
+      TransactionMistakes.AbortedIndexNotTruncated::new, Profile.TRANSACTIONS),
+  ABORTED_INDEX_NOT_RECOVERED(
+      TransactionMistakes.AbortedIndexNotRecovered::new, Profile.TRANSACTIONS),
+  FIRST_WRITE_UNVERIFIED(TransactionMistakes.FirstWriteUnverified::new, Profile.TRANSACTIONS),
+  PREPARED_TIMES_OUT(TransactionMistakes.PreparedTimesOut::new, Profile.TRANSACTIONS),
+  OPEN_TRANSACTION_FORGOTTEN(
+      TransactionMistakes.OpenTransactionForgotten::new, Profile.TRANSACTIONS),
   LEASE_FROM_ANSWER(LeaseMistakes.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMistakes.Unconfirmed::new, Profile.LEASES),
   LEASE_REPORT_BELIEVED(LeaseMistakes.ReportBelieved::new, Profile.LEASES);

@@ -4,6 +4,9 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
 
 import io.tidemark.simulation.Scheduler.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Carries messages in order, as a connection does; but some it loses, doubles or delays past later
@@ -23,6 +26,8 @@ final class Network {
   private double stormDrop;
   private double stormDuplicate;
   private long stormDelay;
+  private Predicate<Object> holding = what -> false;
+  final List<Runnable> held = new ArrayList<>();
 
   /**
    * @param ends how many may talk: the nodes, and end 0 for all clients
@@ -58,6 +63,21 @@ final class Network {
     stormDelay = delay;
   }
 
+  /** Such messages wait until {@link #release}. */
+  void hold(Predicate<Object> which) {
+    holding = which;
+  }
+
+  boolean holds(Object what, Runnable delivery) {
+    return holding.test(what) && held.add(delivery);
+  }
+
+  void release() {
+    holding = what -> false;
+    held.forEach(Runnable::run);
+    held.clear();
+  }
+
   void heal() {
     for (long[] row : cutUntil) {
       java.util.Arrays.fill(row, 0);
@@ -77,6 +97,9 @@ final class Network {
    * @param delivery done at the receiver when the message arrives, if it does
    */
   void send(int from, int to, Object what, Runnable delivery) {
+    if (holds(what, () -> send(from, to, what, delivery))) {
+      return;
+    }
     boolean storm = stormUntil > sim.now;
     if (isCut(from, to)) {
       sim.coverage.count("message-cut");

@@ -147,7 +147,7 @@ final class ProducerClient implements SimProducer.Shell {
   }
 
   /** As it comes off the wire: the bytes of that moment, in memory of its own. */
-  private static ProduceRequest received(ProduceRequest sent) {
+  static ProduceRequest received(ProduceRequest sent) {
     ByteBuffer own = ByteBuffer.allocate(sent.batches().remaining());
     own.put(sent.batches().duplicate()).flip();
     return sent.withBatches(own);

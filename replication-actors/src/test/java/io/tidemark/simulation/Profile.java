@@ -7,7 +7,11 @@ enum Profile {
   CRASHY(2_000, 16, 0, 0, 0.002, 8, false, false),
   HOSTILE(2_000, 20, 0.01, 0.02, 0.01, 5, true, true),
   /** Every process holds a session lease; clocks differ by as much as they may. */
-  LEASES(6_000, 24, 0.02, 0.02, 0.04, 0, false, false);
+  LEASES(6_000, 24, 0.02, 0.02, 0.04, 0, false, false),
+  /** The hostile world, with coordinators and with clients that use transactions. */
+  TRANSACTIONS(3_000, 10, 0.005, 0.02, 0.005, 5, true, true),
+  /** Three nodes with coordinators, without faults and clients: a test says what happens. */
+  SCRIPTED(0, 0, 0, 0, 0, 0, false, false);
 
   final int steps;
   final int faults;
@@ -46,5 +50,9 @@ enum Profile {
     this.disks = disks;
     this.clocks = clocks;
     this.odd = odd;
+  }
+
+  boolean hasCoordinators() {
+    return this == TRANSACTIONS || this == SCRIPTED;
   }
 }

@@ -16,6 +16,8 @@ import io.tidemark.replica.ReplicaInput;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** One replica in a process: does what its core wants done, as the actor around it does. */
@@ -28,6 +30,7 @@ final class ReplicaShell {
   private final ReplicaCore core;
   private final Alarm alarm;
   private final PendingRequests pendingRequests = new PendingRequests();
+  private final Map<Long, Runnable> refusals = new TreeMap<>();
   private boolean stopped;
 
   /** What the invariants saw of it last. */
@@ -38,6 +41,8 @@ final class ReplicaShell {
     int leaderEpoch = -1;
     boolean leads;
     long highWatermark;
+    long stableAt;
+    long stable;
     long logSequence = -1;
   }
 
@@ -90,6 +95,8 @@ final class ReplicaShell {
 
   void stop() {
     stopped = true;
+    refusals.values().forEach(Runnable::run);
+    refusals.clear();
   }
 
   void give(ReplicaInput input) {
@@ -103,6 +110,7 @@ final class ReplicaShell {
     long now = node.clock();
     List<ReplicaEffect> effects = core.on(input, now);
     sim.invariants.replicaStepped(this);
+    sim.transactions.stepped(this);
     for (ReplicaEffect effect : effects) {
       sim.covering.replica(this, input, effect);
       sim.rules.effect(this, effect);
@@ -116,6 +124,14 @@ final class ReplicaShell {
     give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
   }
 
+  /** A request of a coordinator in this process. It is answered even if the replica stops. */
+  void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> asker) {
+    long token = pendingRequests.remember(asker);
+    refusals.put(
+        token, () -> asker.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
+    give(new ReplicaInput.Asked(token, request, true, sim.now / MS + sim.wallClockJumpMs));
+  }
+
   void perform(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       persist(persist.event());
@@ -123,7 +139,7 @@ final class ReplicaShell {
       ask(send);
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       ByteBuffer records = log.read(read.from(), read.limit(), read.maxBytes());
-      answer(read.token(), read.head().withRecords(records));
+      answer(read.token(), read.answerWith(records));
       if (read.throttled()) {
         int sent = records.remaining();
         node.after(1, Kind.LOCAL, "sent", () -> give(new ReplicaInput.RecordsSent(sent)));
@@ -134,6 +150,11 @@ final class ReplicaShell {
       answer(find.token(), found(find));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       broker.proposeIsr(this, propose);
+    } else if (effect instanceof ReplicaEffect.Forward forward) {
+      broker.coordinators.ask(
+          forward.request(), it -> answer(forward.token(), (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.Verify verify) {
+      broker.coordinators.ask(verify.request(), it -> verified(verify, (ReplicaResponse) it));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       node.after(
           1, Kind.LOCAL, "retention", () -> give(new ReplicaInput.CheckRetention(sim.now / MS)));
@@ -143,6 +164,13 @@ final class ReplicaShell {
       }
     } else if (!(effect instanceof ReplicaEffect.ForgetPeer)) {
       throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  void verified(ReplicaEffect.Verify verify, ReplicaResponse response) {
+    ReplicaInput answer = new ReplicaInput.Answered(verify.requestId(), response);
+    if (!sim.network.holds(answer, () -> give(answer))) {
+      node.after(1, Kind.LOCAL, response, () -> give(answer));
     }
   }
 
@@ -183,7 +211,7 @@ final class ReplicaShell {
     }
     int ledEpoch = core.leaderId() == node.id ? core.leaderEpoch() : -1;
     give(new ReplicaInput.LogFailed());
-    stopped = true;
+    stop();
     broker.replicaFailed(this, ledEpoch);
   }
 
@@ -210,6 +238,7 @@ final class ReplicaShell {
   }
 
   private void answer(long token, ReplicaResponse response) {
+    refusals.remove(token);
     sim.covering.answer(response);
     pendingRequests.answer(token, response);
   }

@@ -7,6 +7,8 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
@@ -16,6 +18,7 @@ import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaSettings;
 import io.tidemark.replica.Throttle;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * What the shells do for the cores, done right. A mutant overrides one thing, and does it wrong.
@@ -77,5 +80,9 @@ class Rules {
 
   ControllerRequest controllerRequest(QuorumShell controller, ControllerRequest request) {
     return request;
+  }
+
+  void coordinate(CoordinatorsShell coordinators, Request<?> request, Consumer<Response> answer) {
+    coordinators.take(request, answer);
   }
 }

@@ -61,16 +61,17 @@ record Shape(
 
   static Shape of(Profile profile, Chance chance) {
     int nodes = 3 + chance.below(3) / 2 + chance.below(4) / 3;
+    nodes = profile == Profile.SCRIPTED ? 3 : nodes;
     int voters = nodes == 5 && chance.happens(0.3) ? 5 : 3;
     List<TopicSpec> topics = new ArrayList<>();
-    int count = 1 + chance.below(2);
+    int count = profile.hasCoordinators() ? 1 : 1 + chance.below(2);
     for (int i = 0; i < count; i++) {
       topics.add(topic("topic" + i, profile, nodes, chance));
     }
     boolean oneBatchAFetch = chance.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
     long lagMs = 200 + chance.below(400);
-    int pendingBytes = chance.happens(0.2) ? 500 : 1 << 20;
+    int pendingBytes = !profile.hasCoordinators() && chance.happens(0.2) ? 500 : 1 << 20;
     return new Shape(
         nodes,
         voters,
@@ -96,11 +97,20 @@ record Shape(
   }
 
   private static TopicSpec topic(String name, Profile profile, int nodes, Chance chance) {
+    if (profile == Profile.SCRIPTED) {
+      return new TopicSpec(name, 3, 3, 2, false, "unlimited");
+    }
     int replicas = chance.happens(0.15) ? 2 : Math.min(nodes, 3 + chance.below(5) / 4);
     boolean unclean = profile.odd && chance.happens(0.25);
     int minInsync = unclean && chance.happens(0.7) ? 1 : 1 + chance.below(Math.min(3, replicas));
     String retention = profile.odd && chance.happens(0.2) ? "700 ms" : "unlimited";
-    return new TopicSpec(name, 1 + chance.below(2), replicas, minInsync, unclean, retention);
+    return new TopicSpec(
+        name,
+        profile.hasCoordinators() ? 2 : 1 + chance.below(2),
+        replicas,
+        minInsync,
+        unclean,
+        retention);
   }
 
   boolean hasRetention() {

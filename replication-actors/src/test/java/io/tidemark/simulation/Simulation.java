@@ -1,7 +1,11 @@
 package io.tidemark.simulation;
 
 import io.tidemark.controller.SimMetadata;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.simulation.Scheduler.Event;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +39,11 @@ final class Simulation {
   final Clients clients;
   private final List<Node> nodes = new ArrayList<>();
   long now;
+
+  /** What the coordinators' time of day is ahead. */
+  long wallClockJumpMs;
+
+  final TransactionWatch transactions = new TransactionWatch(this);
 
   /**
    * What one simulation is made from.
@@ -89,6 +98,45 @@ final class Simulation {
     return replica == null || replica.isStopped() ? null : replica;
   }
 
+  /** Sends a request over the network, and its answer back. Clients are at end 0. */
+  void askReplica(int from, int to, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
+    network.send(
+        from,
+        to,
+        request,
+        () -> {
+          ReplicaShell replica = replicaAt(to, request.partition());
+          if (replica != null) {
+            replica.asked(
+                request,
+                response -> {
+                  transactions.answered(replica, request, response);
+                  network.send(to, from, response, () -> answer.accept(response));
+                });
+          }
+        });
+  }
+
+  /** The same for a client of a group. */
+  void askGroup(int to, GroupRequest request, Consumer<GroupResponse> answer) {
+    network.send(
+        0,
+        to,
+        request,
+        () -> {
+          if (node(to).isUp()) {
+            node(to)
+                .broker()
+                .coordinators
+                .ask(
+                    request,
+                    response ->
+                        network.send(
+                            to, 0, response, () -> answer.accept((GroupResponse) response)));
+          }
+        });
+  }
+
   long pausedUntil(int end) {
     return end == 0 ? 0 : node(end).pausedUntil;
   }
@@ -114,6 +162,7 @@ final class Simulation {
     comesToRest();
     invariants.atRest();
     clients.checkReceipts();
+    transactions.atRest();
   }
 
   private void comesToRest() {
@@ -127,7 +176,7 @@ final class Simulation {
     }
   }
 
-  private void step() {
+  void step() {
     Event event = scheduler.poll();
     if (event == null) {
       throw new Violation("15", "nothing will ever happen again");

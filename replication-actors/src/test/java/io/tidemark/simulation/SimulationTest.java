@@ -39,7 +39,8 @@ class SimulationTest {
 
   @TestFactory
   Stream<DynamicTest> milder_worlds_violate_nothing() {
-    return Stream.of(Profile.CALM, Profile.LOSSY, Profile.CRASHY, Profile.LEASES)
+    return Stream.of(
+            Profile.CALM, Profile.LOSSY, Profile.CRASHY, Profile.LEASES, Profile.TRANSACTIONS)
         .map(
             profile ->
                 DynamicTest.dynamicTest(
@@ -54,7 +55,7 @@ class SimulationTest {
   @TestFactory
   Stream<DynamicTest> each_mistake_is_found() {
     return Arrays.stream(Mutant.values())
-        .filter(mutant -> mutant != Mutant.NONE)
+        .filter(mutant -> mutant != Mutant.NONE && mutant.profile != Profile.SCRIPTED)
         .map(
             mutant ->
                 DynamicTest.dynamicTest(
@@ -189,6 +190,7 @@ class SimulationTest {
     for (long seed = 1; seed <= MUTANT_SEEDS; seed++) {
       Outcome outcome = run(seed, mutant.profile, mutant, new Coverage());
       if (outcome.isViolation()) {
+        System.out.println("seed " + seed + " finds " + mutant);
         return outcome;
       }
     }

@@ -4,10 +4,15 @@ import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.ClusterNodes;
+import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.RecordPart;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -190,6 +195,36 @@ public final class TidemarkTestKit
   public void createTopic(String topic, int partitions, Map<String, String> configs) {
     TestNodes.await(client().createTopic(topic, partitions, size, configs));
     awaitInSync(topic);
+  }
+
+  /**
+   * Reads the values that a topic has now, partition by partition.
+   *
+   * @param isolation with READ_COMMITTED it waits until all open transactions have ended
+   * @param <V> type of the values
+   */
+  public <V> List<V> read(String topic, Deserializer<V> values, IsolationLevel isolation) {
+    int partitions = await(topic, found -> !found.partitions().isEmpty()).partitions().size();
+    List<V> all = new ArrayList<>();
+    for (int i = 0; i < partitions; i++) {
+      PartitionReader ends = TestNodes.await(client().reader(topic, i));
+      PartitionReader reader = TestNodes.await(client().reader(topic, i, isolation));
+      try {
+        var records =
+            reader.source(TestNodes.await(ends.earliest()), TestNodes.await(ends.latest()));
+        TestNodes.await(
+            records.runForeach(
+                it ->
+                    all.add(
+                        RecordPart.VALUE.deserialize(
+                            values, topic, it.partition(), it.offset(), it.value())),
+                system()));
+      } finally {
+        ends.close();
+        reader.close();
+      }
+    }
+    return all;
   }
 
   /** Returns when each partition has a leader, and each of its replicas is in sync. */

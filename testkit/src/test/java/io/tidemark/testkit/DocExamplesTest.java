@@ -25,6 +25,7 @@ class DocExamplesTest {
   @CsvSource({
     "operating.md, OperatingExamplesTest, 7",
     "producing.md, ProducingExamplesTest, 8",
+    "transactions.md, TransactionsExamplesTest, 3",
     "testing.md, TestingExampleTest, 1"
   })
   void every_example_of_a_page_is_in_a_test(String page, String test, int least)

@@ -7,7 +7,7 @@ import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.PartitionState;
 import io.tidemark.group.GroupRequests;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.TopicName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -99,9 +99,9 @@ class ThreeNodesTest {
   }
 
   private static String groupCoordinatedByOtherThan(int node) {
-    TIDEMARK.awaitInSync(CreateGroupsTopic.NAME);
+    TIDEMARK.awaitInSync(TopicName.GROUPS);
     List<PartitionState> partitions =
-        TestNodes.await(TIDEMARK.client().describeTopic(CreateGroupsTopic.NAME)).partitions();
+        TestNodes.await(TIDEMARK.client().describeTopic(TopicName.GROUPS)).partitions();
     return IntStream.range(0, 100)
         .mapToObj(i -> "group-" + i)
         .filter(

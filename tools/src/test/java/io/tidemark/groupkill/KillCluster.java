@@ -13,7 +13,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
 import io.tidemark.group.GroupRequests;
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
+import io.tidemark.protocol.TopicName;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** Three nodes in processes of their own, and a client of them in this one. */
@@ -97,7 +98,7 @@ final class KillCluster implements AutoCloseable {
   /** The one that coordinates the group. */
   int coordinator(String group) throws Exception {
     return awaitRunning(
-        CreateGroupsTopic.NAME,
+        TopicName.GROUPS,
         topic -> {
           List<PartitionState> partitions = topic.partitions();
           return partitions.get(GroupRequests.partitionOf(group, partitions.size())).leader();
@@ -112,6 +113,20 @@ final class KillCluster implements AutoCloseable {
             topic,
             it -> !it.partitions().isEmpty() && it.unfenced().contains(node.apply(it)));
     return node.apply(found);
+  }
+
+  void awaitThat(String what, BooleanSupplier condition) throws Exception {
+    cluster.awaitTopic(what, null, any -> condition.getAsBoolean());
+  }
+
+  /**
+   * Kills the leader of the partition for this hash, when all replicas of the topic are in sync.
+   */
+  void killAndRestartLeader(String topic, int hash) throws Exception {
+    List<PartitionState> partitions = cluster.awaitInSync("in sync", topic).partitions();
+    int leader = partitions.get(Math.floorMod(hash, partitions.size())).leader();
+    kill(leader);
+    restart(leader);
   }
 
   void kill(int node) throws InterruptedException {

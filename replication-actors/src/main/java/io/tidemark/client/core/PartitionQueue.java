@@ -9,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.RecordBatchBuilder;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -52,6 +53,10 @@ final class PartitionQueue {
   private final Deque<OutgoingBatch> inFlight = new ArrayDeque<>();
   private final Map<Long, OutgoingBatch> byRequest = new HashMap<>();
   private long producerId = -1;
+
+  /** Null outside of transactions. */
+  private TransactionalProducer transaction;
+
   private int nextSequence;
   private boolean identityLost;
 
@@ -135,7 +140,11 @@ final class PartitionQueue {
   }
 
   boolean needsProducerId() {
-    return idempotent && producerId < 0 && !waiting.isEmpty() && inFlight.isEmpty();
+    return idempotent
+        && transaction == null
+        && producerId < 0
+        && !waiting.isEmpty()
+        && inFlight.isEmpty();
   }
 
   void producerIdGiven(long id) {
@@ -143,6 +152,13 @@ final class PartitionQueue {
     nextSequence = 0;
     identityLost = false;
     introduced = false;
+  }
+
+  /** Starts a transaction. Its sequences begin at 0, and the leader insists on that. */
+  void begin(TransactionalProducer producer) {
+    producerIdGiven(producer.producerId());
+    transaction = producer;
+    introduced = true;
   }
 
   /** Handles a new creation of the topic, whose leader epochs start again. */
@@ -167,6 +183,9 @@ final class PartitionQueue {
 
   /** Sends all batches that are due. */
   void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
+    if (transaction != null && identityLost) {
+      giveUp("an earlier record of the transaction has failed", out);
+    }
     if (leaderId < 0 || now < retryAt) {
       return;
     }
@@ -177,11 +196,13 @@ final class PartitionQueue {
     while (mayLeave(flushing, now)) {
       OutgoingBatch batch = waiting.poll();
       if (idempotent) {
-        batch.builder.producer(producerId, (short) 0, nextSequence);
+        batch.builder.producer(
+            producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
       }
       lastBytes = batch.builder.estimatedBytes();
       lastCount = batch.count();
-      batch.bytes = batch.builder.build(0, -1);
+      batch.bytes =
+          transaction == null ? batch.builder.build(0, -1) : batch.builder.buildTransactional();
       batch.builder = null;
       nextSequence = (int) ((nextSequence + (long) batch.count()) & Integer.MAX_VALUE);
       transmit(batch, id, now, out);
@@ -235,7 +256,9 @@ final class PartitionQueue {
     byRequest.put(batch.latestRequestId, batch);
     out.add(
         new SendBatch(
-            batch.latestRequestId, leaderId, new ProduceRequest(id, settings.acks(), batch.bytes)));
+            batch.latestRequestId,
+            leaderId,
+            new ProduceRequest(id, -1, settings.acks(), batch.bytes, transaction)));
   }
 
   /**

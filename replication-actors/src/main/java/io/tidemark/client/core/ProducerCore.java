@@ -9,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionalProducer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -50,6 +51,7 @@ public final class ProducerCore {
   private final Flushes flushes = new Flushes();
   private final BufferPool pool = new BufferPool();
   private UUID topicId;
+  private TransactionalProducer transaction;
   private int maxBatchBytes;
   private long nextRequestId;
   private long lookUpAt;
@@ -63,6 +65,12 @@ public final class ProducerCore {
     this.topic = topic;
     this.partitioner = new Partitioner(firstPartition);
     this.settings = settings;
+  }
+
+  /** The next records belong to this transaction. All earlier ones must have a result. */
+  public void begin(TransactionalProducer producer) {
+    transaction = producer;
+    queues.forEach(queue -> queue.begin(producer));
   }
 
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
@@ -174,6 +182,9 @@ public final class ProducerCore {
       queues.add(
           new PartitionQueue(
               partition, settings, pool, () -> nextRequestId++ * REQUEST_STRIDE + partition));
+      if (transaction != null) {
+        queues.get(partition).begin(transaction);
+      }
     }
     for (int i = 0; i < partitions.size(); i++) {
       queues.get(i).leaderIs(partitions.get(i).leader(), partitions.get(i).leaderEpoch(), now);

@@ -1,6 +1,7 @@
 package io.tidemark.client.core;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
@@ -63,6 +64,7 @@ public class ReaderCore {
   private final int partition;
   private final int onlyBroker;
   private final String rack;
+  private IsolationLevel isolation = IsolationLevel.READ_UNCOMMITTED;
   private int preferred = -1;
   private long preferredUntil;
   private long leaderOnlyUntil;
@@ -120,6 +122,10 @@ public class ReaderCore {
   public void notBefore(int leaderEpoch) {
     leastEpoch = Math.max(leastEpoch, leaderEpoch);
     outstanding &= state == null || !isDeposed();
+  }
+
+  public void setIsolation(IsolationLevel level) {
+    isolation = level;
   }
 
   public int leastEpoch() {
@@ -184,9 +190,10 @@ public class ReaderCore {
     if (wanted instanceof Wanted.Records records) {
       return FetchRequest.reader(id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
           .after(broker == state.leader() ? records.lastEpoch() : -1)
-          .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "");
+          .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "")
+          .with(isolation);
     } else if (wanted instanceof Wanted.Offset offset) {
-      return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp());
+      return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
     } else if (wanted instanceof Wanted.Deletion deletion) {
       return new DeleteRecordsRequest(id, epoch, deletion.offset());
     }

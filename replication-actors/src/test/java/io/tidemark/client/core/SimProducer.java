@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Compression;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -68,6 +69,10 @@ public final class SimProducer {
 
   public void described(UUID topic, int maxBatchBytes, List<PartitionState> partitions, long now) {
     perform(core.topicDescribed(topic, maxBatchBytes, partitions, now));
+  }
+
+  public void begin(TransactionalProducer producer) {
+    core.begin(producer);
   }
 
   public void idGiven(long id, long now) {

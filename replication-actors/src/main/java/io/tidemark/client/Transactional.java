@@ -1,0 +1,149 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.stream.Materializer;
+import akka.stream.javadsl.Flow;
+import akka.stream.javadsl.Keep;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.common.IsolationLevel;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Streams that consume, transform and produce exactly once, as in Alpakka Kafka. Each transaction
+ * contains the written records and the offsets of the records that they were made from (KIP-447).
+ *
+ * <p>Between source and flow, keep the order of each partition and drop no message. When a
+ * transaction is not committed, the stream fails. Restart all of it: it continues after the last
+ * committed transaction.
+ */
+public final class Transactional {
+  /** A dead member's open transaction blocks its partitions for this long. */
+  private static final int MAX_TIMEOUT_MS = 10_000;
+
+  private Transactional() {}
+
+  /** The offset of a consumed record. Only a transaction can commit it. */
+  public static final class PartitionOffset {
+    final CommittableOffset read;
+
+    private PartitionOffset(CommittableOffset read) {
+      this.read = read;
+    }
+
+    public TopicPartition partition() {
+      return read.partition();
+    }
+
+    public long offset() {
+      return read.offset();
+    }
+
+    @Override
+    public String toString() {
+      return partition() + "@" + offset();
+    }
+  }
+
+  /** A record of {@link #source}. */
+  public record Message<K, V>(ConsumerRecord<K, V> record, PartitionOffset partitionOffset) {
+    /** This message results in one record. */
+    public <L, W> Envelope<L, W> produce(ProducerRecord<L, W> result) {
+      return produce(List.of(result));
+    }
+
+    /** This message results in any number of records. Use an empty list to filter it out. */
+    public <L, W> Envelope<L, W> produce(List<ProducerRecord<L, W>> results) {
+      return new Envelope<>(List.copyOf(results), partitionOffset);
+    }
+  }
+
+  /** The records to write for one consumed record. */
+  public record Envelope<K, V>(
+      List<ProducerRecord<K, V>> records, PartitionOffset partitionOffset) {}
+
+  /**
+   * Reads committed records as a member of a group. Fails when the group removes the member, or
+   * when a partition moves before its records are committed.
+   *
+   * @throws IllegalArgumentException without a group id, or when the subscription assigns
+   *     partitions itself
+   */
+  public static <K, V> Source<Message<K, V>, Consumer.Control> source(
+      ConsumerSettings<K, V> settings, Subscription subscription) {
+    if (!(subscription instanceof Subscription.Topics)) {
+      throw new IllegalArgumentException(
+          "a transactional source must start at its group's offsets; use Subscriptions.topics");
+    }
+    return Consumer.committableSource(
+            settings.withIsolationLevel(IsolationLevel.READ_COMMITTED),
+            subscription,
+            ConsumerActor.Commits.BY_TRANSACTIONS)
+        .map(it -> new Message<>(it.record(), new PartitionOffset(it.committableOffset())));
+  }
+
+  /**
+   * Writes the envelopes in transactions, and emits each one after its commit. A transaction has
+   * the envelopes of one {@code eos-commit-interval}, at most {@code parallelism}.
+   *
+   * @param transactionalId see {@link ProducerSettings#withTransactionalId}
+   */
+  public static <K, V> Flow<Envelope<K, V>, Envelope<K, V>, NotUsed> flow(
+      ProducerSettings<K, V> settings, String transactionalId) {
+    ProducerSettings<K, V> own =
+        settings
+            .withTransactionalId(transactionalId)
+            .withTransactionTimeout(
+                Duration.ofMillis(Math.min(MAX_TIMEOUT_MS, settings.transactionTimeoutMs())));
+    return Flow.fromMaterializer(
+            (materializer, attributes) -> {
+              Producer<K, V> producer = Producer.create(own);
+              return Flow.<Envelope<K, V>>create()
+                  .groupedWithin(own.parallelism(), own.commitInterval())
+                  .mapAsync(1, envelopes -> commit(producer, envelopes, materializer))
+                  .mapConcat(committed -> committed)
+                  .watchTermination(
+                      (notUsed, ended) -> ended.whenComplete((done, why) -> producer.close()));
+            })
+        .mapMaterializedValue(ended -> NotUsed.getInstance());
+  }
+
+  /** Like {@link #flow}. Completes when all envelopes are committed. */
+  public static <K, V> Sink<Envelope<K, V>, CompletionStage<Done>> sink(
+      ProducerSettings<K, V> settings, String transactionalId) {
+    return flow(settings, transactionalId).toMat(Sink.ignore(), Keep.right());
+  }
+
+  private static <K, V> CompletionStage<List<Envelope<K, V>>> commit(
+      Producer<K, V> producer, List<Envelope<K, V>> envelopes, Materializer materializer) {
+    CompletableFuture<List<Envelope<K, V>>> committed = new CompletableFuture<>();
+    producer
+        .transactAsync(
+            transaction -> {
+              envelopes.forEach(it -> transaction.sendOffset(it.partitionOffset()));
+              return Source.from(envelopes)
+                  .mapConcat(Envelope::records)
+                  .mapAsync(1, record -> producer.sendWithRoom(record, transaction))
+                  .run(materializer);
+            })
+        .thenApply(Transactional::failureOf)
+        .thenApply(
+            failure ->
+                failure == null
+                    ? committed.complete(envelopes)
+                    : committed.completeExceptionally(failure));
+    return committed;
+  }
+
+  /** Null for a committed transaction. */
+  static Throwable failureOf(TransactionResult result) {
+    if (result instanceof TransactionResult.Aborted aborted) {
+      return aborted.reason();
+    }
+    return result instanceof TransactionResult.Unknown unknown ? unknown.reason() : null;
+  }
+}

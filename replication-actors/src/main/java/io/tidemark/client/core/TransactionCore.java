@@ -1,0 +1,233 @@
+package io.tidemark.client.core;
+
+import io.tidemark.client.core.TransactionEffect.Aborted;
+import io.tidemark.client.core.TransactionEffect.AskCoordinator;
+import io.tidemark.client.core.TransactionEffect.AskGroup;
+import io.tidemark.client.core.TransactionEffect.AskTopic;
+import io.tidemark.client.core.TransactionEffect.Begun;
+import io.tidemark.client.core.TransactionEffect.Committed;
+import io.tidemark.client.core.TransactionEffect.ForgetReplica;
+import io.tidemark.client.core.TransactionEffect.Unknown;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionRequest.EndTransaction;
+import io.tidemark.protocol.TransactionRequest.InitProducer;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The pure core of a transactional producer: it takes its id, and begins and ends one transaction
+ * after the other (KIP-98, KIP-890). {@link ProducerCore} writes the records.
+ *
+ * <p>Invariants: one request is outstanding at a time. A commit without an answer is repeated,
+ * never aborted. Even after its caller has stopped waiting, it must be answered before the next
+ * transaction begins.
+ */
+public final class TransactionCore {
+  private static final long LOOK_UP_NANOS = 200_000_000;
+
+  /** The call that waits for its result. */
+  private enum Call {
+    NONE,
+    BEGIN,
+    END
+  }
+
+  private final ProducerCoreSettings settings;
+  private final CoordinatorLeaders leaders = new CoordinatorLeaders();
+
+  /** The requests to send, in order. */
+  private final Deque<Request<?>> requests = new ArrayDeque<>();
+
+  private List<TransactionEffect> out = new ArrayList<>();
+  private TransactionalProducer producer;
+  private Call call = Call.NONE;
+  private long giveUpAt;
+
+  /** The result once all requests have succeeded. */
+  private TransactionEffect result;
+
+  /** The error that has ended this producer; null while it works. */
+  private Aborted fatal;
+
+  /** The receiver of the outstanding request; null when there is none. */
+  private CoordinatorLeaders.Leader asked;
+
+  private long requestId;
+  private int attempts;
+  private long sendAt;
+  private long lookUpAt;
+  private String trouble = "";
+
+  public TransactionCore(InitProducer init, ProducerCoreSettings settings) {
+    this.settings = settings;
+    this.producer = init.producer();
+    requests.add(init);
+  }
+
+  /** Leads to {@link Begun} or {@link Aborted}. */
+  public List<TransactionEffect> begin(long now) {
+    return start(Call.BEGIN, now);
+  }
+
+  /** Commits a transaction whose records are all acknowledged. It must have records or offsets. */
+  public List<TransactionEffect> commit(List<GroupRequest.CommitOffsets> offsets, long now) {
+    offsets.forEach(each -> requests.add(new GroupRequest.CommitInTransaction(each, producer)));
+    requests.add(new EndTransaction(producer, true));
+    result = new Committed();
+    return start(Call.END, now);
+  }
+
+  public List<TransactionEffect> abort(long now) {
+    abortBecause(new Aborted(ErrorCode.NONE, ""));
+    return start(Call.END, now);
+  }
+
+  private List<TransactionEffect> start(Call started, long now) {
+    call = started;
+    giveUpAt = now + settings.deliveryTimeout().toNanos();
+    trouble = "check that the brokers run and can be reached";
+    return timePassed(now);
+  }
+
+  private void abortBecause(Aborted reason) {
+    requests.clear();
+    requests.add(new EndTransaction(producer, false));
+    result = reason;
+    nextRequest();
+  }
+
+  private void nextRequest() {
+    asked = null;
+    attempts = 0;
+    sendAt = 0;
+  }
+
+  public List<TransactionEffect> described(
+      String topic, UUID id, List<PartitionState> partitions, long now) {
+    leaders.described(topic, id, partitions);
+    if (asked != null && !asked.equals(leaders.of(requests.peek()))) {
+      asked = null;
+      sendAt = now;
+    }
+    return timePassed(now);
+  }
+
+  public List<TransactionEffect> answered(long answeredId, Response response, long now) {
+    if (asked == null || answeredId != requestId) {
+      return List.of();
+    }
+    asked = null;
+    if (response.error() == ErrorCode.NONE) {
+      if (response instanceof TransactionResponse.Accepted next) {
+        producer =
+            new TransactionalProducer(
+                producer.transactionalId(), next.producerId(), next.producerEpoch(), false);
+      }
+      requests.poll();
+      nextRequest();
+    } else {
+      failed(
+          response.error(),
+          response instanceof GroupResponse.Failed refusal
+              ? refusal.message()
+              : ((TransactionResponse.Failed) response).message(),
+          now);
+    }
+    return timePassed(now);
+  }
+
+  private void failed(ErrorCode error, String reason, long now) {
+    if (error.isRetriable()) {
+      trouble = reason;
+      sendAt = now + settings.retryBackoff().toNanos();
+    } else if (requests.peek() instanceof GroupRequest
+        || error == ErrorCode.TRANSACTION_ABORTABLE) {
+      abortBecause(new Aborted(error, reason));
+    } else {
+      fatal = new Aborted(error, reason);
+      result = isCommitting() && attempts > 1 ? new Unknown(error, reason) : fatal;
+      requests.clear();
+    }
+  }
+
+  private boolean isCommitting() {
+    return requests.peek() instanceof EndTransaction end && end.commit();
+  }
+
+  /** Call it regularly, unless the core is idle. */
+  public List<TransactionEffect> timePassed(long now) {
+    if (requests.isEmpty() && call == Call.BEGIN) {
+      finish(fatal == null ? new Begun(producer) : fatal);
+    } else if (requests.isEmpty() && call == Call.END) {
+      finish(result);
+    } else if (call != Call.NONE && now >= giveUpAt) {
+      giveUp();
+    }
+    if (!requests.isEmpty()) {
+      send(now);
+    }
+    List<TransactionEffect> effects = out;
+    out = new ArrayList<>();
+    return effects;
+  }
+
+  private void giveUp() {
+    String reason =
+        "no answer from the coordinator within the delivery timeout of %d ms: %s"
+            .formatted(settings.deliveryTimeout().toMillis(), trouble);
+    if (requests.peek() instanceof GroupRequest) {
+      abortBecause(new Aborted(ErrorCode.REQUEST_TIMED_OUT, reason));
+    }
+    if (call == Call.BEGIN) {
+      finish(new Aborted(ErrorCode.REQUEST_TIMED_OUT, reason));
+    } else {
+      finish(isCommitting() ? new Unknown(ErrorCode.REQUEST_TIMED_OUT, reason) : result);
+    }
+  }
+
+  private void finish(TransactionEffect effect) {
+    call = Call.NONE;
+    out.add(effect);
+  }
+
+  private void send(long now) {
+    Request<?> request = requests.peek();
+    CoordinatorLeaders.Leader leader = leaders.of(request);
+    if ((leader == null || attempts > 0) && now >= lookUpAt) {
+      lookUpAt = now + LOOK_UP_NANOS;
+      out.add(new AskTopic(CoordinatorLeaders.topicOf(request)));
+    }
+    if (leader == null || now < sendAt) {
+      return;
+    }
+    if (asked != null) {
+      out.add(new ForgetReplica(asked.broker(), asked.partition()));
+    }
+    asked = leader;
+    attempts++;
+    sendAt = now + settings.requestTimeout().toNanos();
+    out.add(
+        request instanceof GroupRequest group
+            ? new AskGroup(++requestId, leader.broker(), group)
+            : new AskCoordinator(
+                ++requestId,
+                leader.broker(),
+                new CoordinatorRequest(leader.partition(), (TransactionRequest) request)));
+  }
+
+  public boolean isIdle() {
+    return requests.isEmpty();
+  }
+}

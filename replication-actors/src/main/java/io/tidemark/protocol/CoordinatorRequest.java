@@ -1,0 +1,23 @@
+package io.tidemark.protocol;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+
+/** Carries a request to the transaction coordinator, through the leader of its partition. */
+public record CoordinatorRequest(PartitionId partition, TransactionRequest body)
+    implements ReplicaRequest<TransactionResponse> {
+  @Override
+  public int leaderEpoch() {
+    return -1;
+  }
+
+  @Override
+  public Access access(String topic) {
+    return body.access();
+  }
+
+  @Override
+  public TransactionResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+    return body.refused(error.isRetriable() ? ErrorCode.NOT_COORDINATOR : error, reason);
+  }
+}

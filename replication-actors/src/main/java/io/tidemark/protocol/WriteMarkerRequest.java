@@ -1,0 +1,34 @@
+package io.tidemark.protocol;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.record.TransactionMarker;
+
+/**
+ * Ends a transaction in one partition. The answer comes when the marker is committed.
+ *
+ * @param legacy whether the marker has the epoch of its transaction, and not the next one
+ */
+public record WriteMarkerRequest(PartitionId partition, TransactionMarker marker, boolean legacy)
+    implements ReplicaRequest<ProduceResponse> {
+  /** Returns whether the marker may end a transaction of this producer epoch (KIP-890). */
+  public boolean mayEnd(short producerEpoch) {
+    return marker.producerEpoch() > producerEpoch
+        || (legacy && marker.producerEpoch() == producerEpoch);
+  }
+
+  @Override
+  public int leaderEpoch() {
+    return -1;
+  }
+
+  @Override
+  public Access access(String topic) {
+    return Access.CLUSTER_ACTION;
+  }
+
+  @Override
+  public ProduceResponse refused(ErrorCode error, CurrentLeader leader, String reason) {
+    return ProduceResponse.failed(error, leader.leaderId(), leader.leaderEpoch(), reason);
+  }
+}

@@ -1,0 +1,242 @@
+package io.tidemark.replica;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.ProducerStates.Verdict;
+import io.tidemark.log.Transactions;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.TransactionMarker;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * A partition leader's part in transactions. It lets a transaction begin only after its coordinator
+ * has added the partition, so that a marker will end it (KIP-890).
+ *
+ * <p>Invariant: the coordinator's answer counts only if no marker of that producer was appended
+ * since the question.
+ */
+final class PartitionTransactions {
+  private static final int MAX_WAITING = 10_000;
+
+  /** Longer than any transaction may take. */
+  private static final long HANGING_NANOS = 20 * 60_000 * ReplicaSettings.NANOS_PER_MS;
+
+  /** A question to the coordinator, and the producer's writes that wait for it, in order. */
+  private record Verification(
+      long requestId,
+      TransactionalProducer producer,
+      long lastMarker,
+      long deadline,
+      List<Write> writes) {}
+
+  private final PendingProduces produces;
+  private final ReplicaSettings settings;
+  private final Map<Long, Verification> byProducer = new LinkedHashMap<>();
+  private long nextRequestId;
+  private int waiting;
+  private long waitingBytes;
+  private long oldestOpen = -1;
+  private long reportAt;
+
+  PartitionTransactions(PendingProduces produces, ReplicaSettings settings, long firstRequestId) {
+    this.produces = produces;
+    this.settings = settings;
+    this.nextRequestId = firstRequestId;
+  }
+
+  void produce(Write write, Step step) {
+    RecordBatch batch = write.batch();
+    TransactionalProducer producer = write.request().transaction();
+    if (!batch.isTransactional() && known().isOpen(batch.producerId())) {
+      refuse(
+          write,
+          ErrorCode.INVALID_TXN_STATE,
+          "the producer has an open transaction, so all of its batches must be transactional",
+          step);
+    } else if (!batch.isTransactional()) {
+      produces.append(write, step);
+    } else if (producer == null
+        || producer.producerId() != batch.producerId()
+        || producer.epoch() != batch.producerEpoch()
+        || !batch.hasProducerId()
+        || write.request().acks() != Acks.ALL) {
+      refuse(
+          write,
+          ErrorCode.INVALID_REQUEST,
+          "a transactional batch needs a transactional id, a producer id and acks=all",
+          step);
+    } else {
+      admit(write, false, step);
+    }
+  }
+
+  private void admit(Write write, boolean verified, Step step) {
+    TransactionalProducer producer = write.request().transaction();
+    long id = producer.producerId();
+    if (byProducer.containsKey(id)) {
+      await(write, step);
+    } else if (known().openOf(id).producerEpoch() == producer.epoch()
+        || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
+      produces.append(write, step);
+    } else if (!producer.legacy() && write.batch().baseSequence() != 0) {
+      refuse(
+          write,
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          "the first batch of a transaction must have sequence 0",
+          step);
+    } else if (!verified) {
+      await(write, step);
+    } else if (known().isOpen(id)) {
+      refuse(
+          write,
+          ErrorCode.TRANSACTION_ABORTABLE,
+          "an unclean leader election lost the end of an earlier transaction; an abort ends both",
+          step);
+    } else {
+      produces.append(write, step);
+    }
+  }
+
+  private void await(Write write, Step step) {
+    if (waiting >= MAX_WAITING || waitingBytes >= settings.pendingMaxBytes()) {
+      refuse(
+          write,
+          ErrorCode.REQUEST_TIMED_OUT,
+          "too many batches wait for transaction coordinators; nothing was written",
+          step);
+      return;
+    }
+    waiting++;
+    waitingBytes += write.batch().sizeInBytes();
+    byProducer
+        .computeIfAbsent(write.batch().producerId(), id -> ask(write.request(), step))
+        .writes()
+        .add(write);
+  }
+
+  private Verification ask(ProduceRequest request, Step step) {
+    TransactionalProducer producer = request.transaction();
+    step.add(
+        new ReplicaEffect.Verify(
+            nextRequestId, TransactionRequest.AddPartitions.before(producer, request.partition())));
+    long deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    return new Verification(
+        nextRequestId++,
+        producer,
+        known().markerOf(producer.producerId()).offset(),
+        deadline,
+        new ArrayList<>());
+  }
+
+  void answered(long requestId, TransactionResponse response, Step step) {
+    for (Verification asked : take(it -> it.requestId() == requestId)) {
+      boolean counts =
+          known().markerOf(asked.producer().producerId()).offset() == asked.lastMarker();
+      for (Write write : asked.writes()) {
+        boolean covered = counts && write.request().transaction().equals(asked.producer());
+        if (covered && response instanceof TransactionResponse.Failed failed) {
+          refuse(write, failed.errorOfWrite(ErrorCode.NOT_ENOUGH_REPLICAS), failed.message(), step);
+        } else {
+          admit(write, covered, step);
+        }
+      }
+    }
+  }
+
+  void writeMarker(ReplicaInput.Asked ask, WriteMarkerRequest request, Step step) {
+    TransactionMarker marker = request.marker();
+    Transactions.Marker last = known().markerOf(marker.producerId());
+    if (marker.coordinatorEpoch() < last.coordinatorEpoch()) {
+      produces.fail(
+          ask.token(),
+          ErrorCode.TRANSACTION_COORDINATOR_FENCED,
+          "a coordinator of epoch %d has written a marker".formatted(last.coordinatorEpoch()),
+          step);
+    } else if (request.mayEnd(produces.producers().epochOf(marker.producerId()))) {
+      produces.appendMarker(ask.token(), marker.batch(ask.wallClockMs()), step);
+    } else if (marker.producerEpoch() == last.producerEpoch()
+        && !known().isOpen(marker.producerId())) {
+      produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
+    } else {
+      produces.fail(
+          ask.token(),
+          ErrorCode.INVALID_PRODUCER_EPOCH,
+          "the producer has begun a later transaction",
+          step);
+    }
+  }
+
+  void timePassed(Step step) {
+    refuseAll(
+        it -> it.deadline() <= step.now(),
+        ErrorCode.REQUEST_TIMED_OUT,
+        "the transaction coordinator does not answer; nothing was written",
+        step);
+    if (!known().open().isEmpty()) {
+      reportHanging(step);
+    }
+  }
+
+  private void reportHanging(Step step) {
+    long oldest = known().firstOpenOffset();
+    if (oldest == oldestOpen && step.now() < reportAt) {
+      return;
+    }
+    if (oldest == oldestOpen) {
+      step.add(
+          new ReplicaEffect.Report(
+              true,
+              "the transaction at offset %d has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --start-offset %d"
+                  .formatted(oldest, oldest)));
+    }
+    oldestOpen = oldest;
+    reportAt = step.now() + HANGING_NANOS;
+  }
+
+  long nextDeadline() {
+    return byProducer.isEmpty() ? Long.MAX_VALUE : byProducer.values().iterator().next().deadline();
+  }
+
+  long nextRequestId() {
+    return nextRequestId;
+  }
+
+  void end(ErrorCode error, String reason, Step step) {
+    refuseAll(it -> true, error, reason, step);
+  }
+
+  private void refuseAll(Predicate<Verification> which, ErrorCode error, String reason, Step step) {
+    take(which)
+        .forEach(asked -> asked.writes().forEach(write -> refuse(write, error, reason, step)));
+  }
+
+  private List<Verification> take(Predicate<Verification> which) {
+    if (byProducer.isEmpty()) {
+      return List.of();
+    }
+    List<Verification> taken = byProducer.values().stream().filter(which).toList();
+    for (Verification each : taken) {
+      byProducer.remove(each.producer().producerId());
+      waiting -= each.writes().size();
+      each.writes().forEach(write -> waitingBytes -= write.batch().sizeInBytes());
+    }
+    return taken;
+  }
+
+  private Transactions known() {
+    return produces.producers().transactions();
+  }
+
+  private void refuse(Write write, ErrorCode error, String reason, Step step) {
+    produces.fail(write.ask().token(), error, reason, step);
+  }
+}

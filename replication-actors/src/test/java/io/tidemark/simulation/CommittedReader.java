@@ -1,0 +1,33 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.PartitionId;
+
+/**
+ * Reads committed records from any replica, at any offset. {@link TransactionWatch} checks the
+ * answers.
+ */
+record CommittedReader(Clients clients) {
+  void read() {
+    Simulation sim = clients.sim();
+    Chance chance = clients.chance();
+    PartitionId id = new PartitionId(clients.topicId(TransactionWatch.TOPIC), chance.below(2));
+    PartitionState state = sim.invariants.image().partition(id);
+    if (state != null) {
+      long end = sim.invariants.partition(id).ghost().end();
+      long offset = chance.happens(0.5) ? chance.below(end) : Math.max(0, end - chance.below(4));
+      FetchRequest fetch =
+          FetchRequest.reader(id, -1, offset, 100, chance.happens(0.3) ? 1 : 1_024);
+      sim.askReplica(
+          0,
+          chance.oneOf(state.replicas()),
+          fetch.with(IsolationLevel.READ_COMMITTED),
+          answer -> {});
+    }
+    clients.after(chance.below(100 * MS), "committed reader goes on", this::read);
+  }
+}

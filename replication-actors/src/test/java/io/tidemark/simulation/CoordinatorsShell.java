@@ -1,0 +1,111 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.broker.CoordinatorsCore;
+import io.tidemark.broker.CoordinatorsEffect;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.MetadataImage;
+import io.tidemark.coordinator.CoordinatorSettings;
+import io.tidemark.group.GroupSettings;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The coordinators of a process: does what their core wants done, as the actor around it does. */
+final class CoordinatorsShell {
+  /** Small enough that the logs are written again within a run. */
+  private static final GroupSettings SETTINGS =
+      new GroupSettings(
+          100, 100, 1 << 16, new CoordinatorSettings(100, 8 << 10, 12_000, 40), 3_600_000);
+
+  private final BrokerShell broker;
+  private final Node node;
+  private final Simulation sim;
+  private final CoordinatorsCore core;
+  private boolean ticking;
+
+  CoordinatorsShell(BrokerShell broker) {
+    this.broker = broker;
+    this.node = broker.node();
+    this.sim = node.sim;
+    this.core = new CoordinatorsCore(node.id, SETTINGS, 0);
+  }
+
+  void imageChanged(MetadataImage image) {
+    perform(core().imageChanged(image));
+  }
+
+  /** Through the actor's mailbox. */
+  void ask(Request<?> request, Consumer<Response> answer) {
+    node.after(1, Kind.LOCAL, request, () -> sim.rules.coordinate(this, request, answer));
+  }
+
+  void take(Request<?> request, Consumer<Response> answer) {
+    perform(core().asked(request, answer));
+  }
+
+  private CoordinatorsCore core() {
+    return core.at(node.clock(), sim.now / MS + sim.wallClockJumpMs);
+  }
+
+  private void perform(List<CoordinatorsEffect> effects) {
+    for (CoordinatorsEffect effect : effects) {
+      if (effect instanceof CoordinatorsEffect.Send send) {
+        send(send);
+      } else if (effect instanceof CoordinatorsEffect.AskController ask) {
+        broker.ask(ask.request(), response -> answerLater(ask.requestId(), response));
+      } else if (effect instanceof CoordinatorsEffect.Report) {
+        sim.coverage.count("coordinator-restarted");
+      } else if (!(effect instanceof CoordinatorsEffect.ForgetReplica)) {
+        throw new IllegalArgumentException("unknown effect " + effect);
+      }
+    }
+    if (!ticking && !core.isIdle()) {
+      ticking = true;
+      node.after(
+          50 * MS,
+          Kind.TIMER,
+          "coordinators tick",
+          () -> {
+            ticking = false;
+            perform(core().timePassed());
+          });
+    }
+  }
+
+  private void send(CoordinatorsEffect.Send send) {
+    ReplicaRequest<?> request = send.request();
+    if (send.broker() != node.id) {
+      sim.askReplica(
+          node.id, send.broker(), request, response -> answered(send.requestId(), response));
+      return;
+    }
+    Runnable delivery =
+        () -> {
+          ReplicaShell replica = broker.replica(request.partition());
+          if (replica == null || replica.isStopped()) {
+            answerLater(
+                send.requestId(), request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "no replica"));
+          } else {
+            replica.askedInternally(request, response -> answerLater(send.requestId(), response));
+          }
+        };
+    if (!sim.network.holds(request, delivery)) {
+      node.after(1, Kind.LOCAL, request, delivery);
+    }
+  }
+
+  private void answerLater(long requestId, Response response) {
+    node.after(1, Kind.LOCAL, response, () -> answered(requestId, response));
+  }
+
+  private void answered(long requestId, Response response) {
+    if (broker.isAlive()) {
+      perform(core().answered(requestId, response));
+    }
+  }
+}

@@ -1,0 +1,313 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.core.SimProducer;
+import io.tidemark.client.core.TransactionCore;
+import io.tidemark.client.core.TransactionEffect;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.group.GroupMember;
+import io.tidemark.group.MemberEffect;
+import io.tidemark.group.MemberSettings;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.record.Compression;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * One process of an application that consumes, transforms and produces. Its input is endless, and
+ * its output names the input's partition and offset. It crashes, stalls, and is replaced while it
+ * still runs.
+ */
+final class Copier implements SimProducer.Shell {
+  static final String GROUP = "copiers";
+  static final int TIMEOUT_MS = 700;
+  private static final Duration PATIENCE = Duration.ofMillis(1_500);
+  private static final ProducerCoreSettings SETTINGS =
+      new ProducerCoreSettings(
+          Acks.ALL,
+          1,
+          Duration.ZERO,
+          Compression.NONE,
+          PATIENCE,
+          Duration.ofMillis(200),
+          Duration.ofMillis(20));
+
+  private final Clients clients;
+  private final Simulation sim;
+  private final Chance chance;
+  private final String id;
+  private final GroupMember member;
+  private final TransactionCore core;
+  private final SimProducer records;
+
+  /** The next offset of each partition that it reads. */
+  private final Map<PartitionId, Long> next = new LinkedHashMap<>();
+
+  private final Map<PartitionId, CommittedOffset> emitted = new LinkedHashMap<>();
+  private CommitOffsets membership;
+  private TransactionWatch.Attempt attempt;
+  private boolean busy;
+  private int unacknowledged;
+  private boolean failed;
+  private boolean dead;
+  private boolean replaced;
+  private long stalledUntil;
+
+  Copier(Clients clients, String id) {
+    this.clients = clients;
+    this.sim = clients.sim();
+    this.chance = clients.chance();
+    this.id = id;
+    UUID instance = chance.uuid();
+    this.member =
+        GroupMember.transactional(
+            new MemberSettings(
+                GROUP,
+                instance.toString(),
+                List.of(TransactionWatch.TOPIC),
+                250,
+                1_000,
+                300,
+                1_000));
+    this.core =
+        new TransactionCore(
+            new TransactionRequest.InitProducer(
+                new TransactionalProducer(id, -1, (short) -1, false),
+                TIMEOUT_MS,
+                instance,
+                "a copier"),
+            SETTINGS);
+    this.records =
+        new SimProducer(
+            TransactionWatch.TOPIC, Acks.ALL, chance.happens(0.5) ? 1 : 1_024, PATIENCE, this);
+  }
+
+  void start() {
+    sim.transactions.running.add(this);
+    tick();
+  }
+
+  private void tick() {
+    if (sim.faults.isHealed() && !busy) {
+      die();
+      return;
+    }
+    follow(member.timePassed(sim.now));
+    records.timePassed(sim.now);
+    perform(core.timePassed(sim.now));
+    begin();
+    clients.after(50 * MS, "copier ticks", () -> run(this::tick));
+  }
+
+  /** Each step may be its last. */
+  private void run(Runnable step) {
+    if (dead) {
+      return;
+    }
+    if (sim.now < stalledUntil) {
+      clients.after(stalledUntil - sim.now, "copier wakes up", () -> run(step));
+      return;
+    }
+    step.run();
+    if (!sim.faults.isHealed() && chance.happens(busy ? 0.008 : 0.001)) {
+      switch (chance.below(3)) {
+        case 0 -> die();
+        case 1 -> replace();
+        default -> stalledUntil = sim.now + chance.below(1_500 * MS);
+      }
+    }
+  }
+
+  private void die() {
+    dead = true;
+    sim.transactions.running.remove(this);
+    replace();
+  }
+
+  private void replace() {
+    if (!replaced && !sim.faults.isHealed()) {
+      replaced = true;
+      new Copier(clients, chance.happens(0.8) ? id : id + "'").start();
+    }
+  }
+
+  private void begin() {
+    if (!busy && !sim.faults.isHealed()) {
+      busy = true;
+      perform(core.begin(sim.now));
+    }
+  }
+
+  /** Without input, it writes a transaction without offsets. */
+  private void write(TransactionalProducer producer) {
+    records.begin(producer);
+    failed = false;
+    unacknowledged = 1 + chance.below(3);
+    attempt = sim.transactions.begun(unacknowledged);
+    boolean copies = !next.isEmpty() && chance.happens(0.7);
+    for (int i = 0; i < attempt.records; i++) {
+      ByteBuffer value = ByteBuffer.allocate(20).putInt(attempt.number).putInt(i);
+      if (copies) {
+        PartitionId input = chance.oneOf(List.copyOf(next.keySet()));
+        long after = next.merge(input, 1L, Long::sum);
+        emitted.put(input, new CommittedOffset(input, after, 0));
+        value.putInt(input.partition()).putLong(after - 1);
+      } else {
+        value.putInt(-1).putLong(-1);
+      }
+      records.send(i, chance.below(2), sim.now / MS, value.flip(), sim.now);
+    }
+  }
+
+  private void settled() {
+    if (--unacknowledged > 0) {
+      return;
+    }
+    if (failed || chance.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
+      perform(core.abort(sim.now));
+    } else {
+      attempt.mayCommit = true;
+      perform(
+          core.commit(
+              emitted.isEmpty()
+                  ? List.of()
+                  : List.of(membership.with(List.copyOf(emitted.values()))),
+              sim.now));
+    }
+  }
+
+  private void perform(List<TransactionEffect> effects) {
+    for (TransactionEffect effect : effects) {
+      if (effect instanceof TransactionEffect.AskTopic ask) {
+        clients.describe(
+            ask.topic(),
+            it ->
+                run(
+                    () ->
+                        perform(
+                            core.described(ask.topic(), it.topicId(), it.partitions(), sim.now))));
+      } else if (effect instanceof TransactionEffect.AskCoordinator ask) {
+        sim.askReplica(0, ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
+      } else if (effect instanceof TransactionEffect.AskGroup ask) {
+        sim.askGroup(ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
+      } else if (effect instanceof TransactionEffect.Begun begun) {
+        write(begun.producer());
+      } else if (!(effect instanceof TransactionEffect.ForgetReplica)) {
+        ended(effect);
+      }
+    }
+  }
+
+  private void answered(long requestId, Response response) {
+    run(() -> perform(core.answered(requestId, response, sim.now)));
+  }
+
+  private void ended(TransactionEffect result) {
+    ErrorCode error = result instanceof TransactionEffect.Aborted aborted ? aborted.error() : null;
+    sim.coverage.count(
+        "transaction-" + result.getClass().getSimpleName() + (error == null ? "" : "-" + error));
+    if (error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.INVALID_PRODUCER_ID_MAPPING) {
+      throw new Violation("19", "a producer that keeps the rules was ended: " + result);
+    }
+    if (attempt != null) {
+      attempt.ended(result);
+    }
+    attempt = null;
+    busy = false;
+    if (result instanceof TransactionEffect.Committed) {
+      follow(member.committedByTransaction(List.copyOf(emitted.values()), sim.now));
+      emitted.clear();
+    }
+    if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED) {
+      sim.askGroup(
+          Math.max(1, sim.transactions.leaderOf(TopicName.GROUPS)),
+          new GroupRequest.Leave(GROUP, member.membership().memberId()),
+          left -> {});
+      die();
+    } else if (chance.happens(0.3)) {
+      begin();
+    }
+  }
+
+  private void follow(List<MemberEffect> effects) {
+    for (MemberEffect effect : effects) {
+      if (effect instanceof MemberEffect.FindCoordinator) {
+        clients.describe(TopicName.GROUPS, it -> found(it.partitions().get(0)));
+      } else if (effect instanceof MemberEffect.Send send) {
+        sim.askGroup(
+            send.broker(),
+            send.request(),
+            it -> run(() -> follow(member.answered(send.requestId(), it, sim.now))));
+      } else if (effect instanceof MemberEffect.Start start) {
+        membership = member.membership();
+        next.put(start.partition().partition(), Math.max(0, start.partition().offset()));
+      } else if (effect instanceof MemberEffect.Revoke revoke) {
+        next.remove(revoke.partition());
+        follow(member.stopped(revoke.partition(), emitted.get(revoke.partition()), sim.now));
+      } else if (effect instanceof MemberEffect.Lost lost) {
+        next.remove(lost.partition());
+      } else if (effect instanceof MemberEffect.Refused) {
+        // Its open transaction goes on for a while, as in a stream that has not yet seen the
+        // failure.
+        replace();
+        clients.after(300 * MS, "copier ends", this::die);
+      }
+    }
+  }
+
+  private void found(PartitionState state) {
+    run(() -> follow(member.coordinatorFound(state.leader(), state.leaderEpoch(), sim.now)));
+  }
+
+  @Override
+  public void send(long requestId, int broker, ProduceRequest request) {
+    sim.askReplica(
+        0,
+        broker,
+        ProducerClient.received(request),
+        it -> run(() -> records.answered(requestId, (ProduceResponse) it, sim.now)));
+  }
+
+  @Override
+  public void succeeded(long token, int partition, long offset) {
+    settled();
+  }
+
+  @Override
+  public void failed(long token, ErrorCode error, int partition, boolean mayBeWritten) {
+    failed = true;
+    settled();
+  }
+
+  @Override
+  public void askTopic() {
+    clients.describe(
+        TransactionWatch.TOPIC,
+        it ->
+            run(
+                () ->
+                    records.described(it.topicId(), it.maxBatchBytes(), it.partitions(), sim.now)));
+  }
+
+  @Override
+  public void askProducerId() {
+    throw new IllegalStateException("a transaction has its producer id");
+  }
+}

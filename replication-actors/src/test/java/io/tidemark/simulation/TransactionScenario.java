@@ -1,0 +1,253 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.AbortedRecords;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionRequest.DescribeTransaction;
+import io.tidemark.protocol.TransactionRequest.EndTransaction;
+import io.tidemark.protocol.TransactionRequest.InitProducer;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionState;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.record.Compression;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.record.TransactionMarker;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Three simulated nodes and a topic of three partitions. A test sends the requests, and holds
+ * messages back.
+ */
+final class TransactionScenario {
+  static final int TIMEOUT_MS = 60_000;
+  static final String GROUP = "billing";
+
+  final Simulation sim;
+
+  TransactionScenario(Mutant mutant) {
+    sim =
+        new Simulation(
+            new Simulation.Setup(1, Profile.SCRIPTED, mutant, Simulation.FaultFilter.ALL, null),
+            new Coverage());
+    sim.nodes().forEach(Node::start);
+    sim.clients.start();
+    until(() -> sim.invariants.image().topicsByName().size() == 3);
+    settle();
+  }
+
+  void until(BooleanSupplier condition) {
+    long end = sim.now + 30_000 * MS;
+    while (!condition.getAsBoolean()) {
+      assertTrue(sim.now < end, "it did not happen");
+      sim.step();
+    }
+  }
+
+  void pass(long millis) {
+    long end = sim.now + millis * MS;
+    until(() -> sim.now >= end);
+  }
+
+  /** Long enough for a fail-over, and for markers to be sent again. */
+  void settle() {
+    pass(3_000);
+  }
+
+  PartitionId partition(int number) {
+    return new PartitionId(sim.clients.topicId(TransactionWatch.TOPIC), number);
+  }
+
+  Node leaderOf(PartitionId id) {
+    return sim.node(sim.invariants.image().partition(id).leader());
+  }
+
+  Node leader() {
+    return leaderOf(partition(0));
+  }
+
+  Node follower() {
+    return sim.node(leader().id % 3 + 1);
+  }
+
+  LogState log(Node node) {
+    return node.broker().replica(partition(0)).core().log();
+  }
+
+  Node coordinator(String topic) {
+    return leaderOf(sim.transactions.first(topic));
+  }
+
+  void failOver(Node node) {
+    node.crash();
+    sim.network.held.clear();
+    sim.network.release();
+    settle();
+  }
+
+  void holdMarkers() {
+    sim.network.hold(WriteMarkerRequest.class::isInstance);
+  }
+
+  void release() {
+    sim.network.release();
+    settle();
+  }
+
+  @SuppressWarnings("unchecked")
+  <A extends ReplicaResponse> CompletableFuture<A> send(Node to, ReplicaRequest<A> request) {
+    CompletableFuture<A> answer = new CompletableFuture<>();
+    sim.askReplica(0, to.id, request, response -> answer.complete((A) response));
+    return answer;
+  }
+
+  <A> A await(CompletableFuture<A> answer) {
+    until(answer::isDone);
+    return answer.join();
+  }
+
+  <A extends ReplicaResponse> A ask(ReplicaRequest<A> request) {
+    return await(send(leaderOf(request.partition()), request));
+  }
+
+  TransactionResponse ask(TransactionRequest request) {
+    return ask(new CoordinatorRequest(sim.transactions.first(TopicName.TRANSACTIONS), request));
+  }
+
+  GroupResponse ask(GroupRequest request) {
+    CompletableFuture<GroupResponse> answer = new CompletableFuture<>();
+    sim.askGroup(coordinator(TopicName.GROUPS).id, request, answer::complete);
+    return await(answer);
+  }
+
+  TransactionalProducer init(String id) {
+    return init(new TransactionalProducer(id, -1, (short) -1, false));
+  }
+
+  TransactionalProducer init(TransactionalProducer producer) {
+    return next(
+        producer, ask(new InitProducer(producer, TIMEOUT_MS, sim.chance.uuid(), "the test")));
+  }
+
+  TransactionalProducer commit(TransactionalProducer producer) {
+    return next(producer, ask(new EndTransaction(producer, true)));
+  }
+
+  TransactionalProducer abort(TransactionalProducer producer) {
+    return next(producer, ask(new EndTransaction(producer, false)));
+  }
+
+  private static TransactionalProducer next(
+      TransactionalProducer producer, TransactionResponse response) {
+    var next = assertInstanceOf(TransactionResponse.Accepted.class, response, response::toString);
+    return new TransactionalProducer(
+        producer.transactionalId(), next.producerId(), next.producerEpoch(), producer.legacy());
+  }
+
+  TransactionState stateOf(String id) {
+    return ((TransactionResponse.Described) ask(new DescribeTransaction(id)))
+        .transactions()
+        .get(0)
+        .state();
+  }
+
+  static RecordBatchBuilder builder(long producerId, short epoch, int sequence, String value) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 96);
+    builder.append(0, null, StandardCharsets.UTF_8.encode(value), List.of());
+    return builder.producer(producerId, epoch, sequence);
+  }
+
+  ProduceRequest request(
+      TransactionalProducer producer, int partition, int sequence, String value) {
+    return new ProduceRequest(
+        partition(partition),
+        -1,
+        Acks.ALL,
+        builder(producer.producerId(), producer.epoch(), sequence, value).buildTransactional(),
+        producer);
+  }
+
+  /** A batch outside of transactions, for partition 0. */
+  ProduceRequest plain(long producerId, String value) {
+    return new ProduceRequest(
+        partition(0), Acks.ALL, builder(producerId, (short) 0, 0, value).build(0, -1));
+  }
+
+  /** Writes the first batch of a transaction in that partition. */
+  void write(TransactionalProducer producer, int partition, String value) {
+    ProduceResponse response = ask(request(producer, partition, 0, value));
+    assertEquals(ErrorCode.NONE, response.error(), response.message());
+  }
+
+  WriteMarkerRequest marker(TransactionalProducer producer, boolean commit, int coordinatorEpoch) {
+    return new WriteMarkerRequest(
+        partition(0),
+        new TransactionMarker(
+            producer.producerId(), (short) (producer.epoch() + 1), commit, coordinatorEpoch),
+        false);
+  }
+
+  FetchRequest fetch(int partition, long offset, int maxWaitMs) {
+    return FetchRequest.reader(partition(partition), -1, offset, maxWaitMs, 1 << 20)
+        .with(IsolationLevel.READ_COMMITTED);
+  }
+
+  /** The committed values of a partition, a moment later. */
+  String read(int partition) {
+    pass(200);
+    return valuesOf(ask(fetch(partition, 0, 0)));
+  }
+
+  static String valuesOf(FetchResponse response) {
+    assertEquals(ErrorCode.NONE, response.error());
+    return AbortedRecords.drop(
+            RecordBatches.list(response.records()), response.abortedTransactions())
+        .stream()
+        .map(batch -> StandardCharsets.UTF_8.decode(batch.records().get(0).value()))
+        .collect(Collectors.joining(" "));
+  }
+
+  GroupResponse.Assigned join(String member) {
+    return (GroupResponse.Assigned)
+        ask(
+            new GroupRequest.Heartbeat(
+                GROUP, member, 0, 0, List.of(), List.of(TransactionWatch.TOPIC), 60_000));
+  }
+
+  CommitOffsets offset(String group, String member, long version, long offset) {
+    return new CommitOffsets(
+        group, member, 0, version, 0, List.of(new CommittedOffset(partition(0), offset, 0)));
+  }
+
+  List<Long> committedOffsets() {
+    pass(200);
+    return ((GroupResponse.OffsetsFetched) ask(new GroupRequest.FetchOffsets(GROUP)))
+        .offsets().stream().map(CommittedOffset::offset).toList();
+  }
+}

@@ -1,0 +1,294 @@
+package io.tidemark.simulation;
+
+import io.tidemark.client.core.TransactionEffect;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.log.AbortedIndex;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.AbortedRecords;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.record.TransactionMarker;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Invariants 17 to 20. It takes the truth from the markers in the committed logs. An unclean
+ * election ends the checks of its partition.
+ */
+final class TransactionWatch {
+  static final String TOPIC = "topic0";
+
+  /** A transaction, and what its producer knows of it. */
+  static final class Attempt {
+    final int number;
+    final int records;
+    boolean mayCommit;
+    private boolean mustCommit;
+    private final Set<Integer> visible = new HashSet<>();
+
+    private Attempt(int number, int records) {
+      this.number = number;
+      this.records = records;
+    }
+
+    void ended(TransactionEffect result) {
+      mustCommit = result instanceof TransactionEffect.Committed;
+      // This network doubles messages, so one copy of a commit can succeed and the other be fenced.
+      mayCommit &=
+          !(result instanceof TransactionEffect.Aborted aborted)
+              || aborted.error() == ErrorCode.PRODUCER_FENCED;
+    }
+  }
+
+  final Set<Copier> running = new HashSet<>();
+  private final Simulation sim;
+  private final List<Attempt> attempts = new ArrayList<>();
+
+  TransactionWatch(Simulation sim) {
+    this.sim = sim;
+  }
+
+  Attempt begun(int records) {
+    attempts.add(new Attempt(attempts.size(), records));
+    return attempts.get(attempts.size() - 1);
+  }
+
+  void stepped(ReplicaShell replica) {
+    LogState log = replica.core().log();
+    if (!sim.profile.hasCoordinators() || log == null) {
+      return;
+    }
+    long highWatermark = replica.core().highWatermark();
+    long stable = log.lastStableOffset(highWatermark);
+    check(
+        stable <= highWatermark
+            && (stable >= replica.seen.stable
+                || highWatermark < replica.seen.stableAt
+                || wasUnclean(replica.partition)),
+        "18",
+        "the last stable offset of %s went from %d to %d",
+        replica.node,
+        replica.seen.stable,
+        stable);
+    replica.seen.stable = stable;
+    replica.seen.stableAt = highWatermark;
+    List<AbortedIndex.Entry> aborted = log.transactions().aborted().entries();
+    check(
+        aborted.isEmpty() || aborted.get(aborted.size() - 1).markerOffset() < log.endOffset(),
+        "18",
+        "%s knows an abort that is not in its log",
+        replica.node);
+  }
+
+  void answered(ReplicaShell by, ReplicaRequest<?> request, ReplicaResponse response) {
+    PartitionId id = request.partition();
+    if (response.error() != ErrorCode.NONE
+        || !id.topicId().equals(sim.clients.topicId(TOPIC))
+        || wasUnclean(id)) {
+      return;
+    }
+    if (request instanceof WriteMarkerRequest && response instanceof ProduceResponse written) {
+      check(
+          written.baseOffset() < sim.invariants.partition(id).ghost().end(),
+          "19",
+          "%s confirms a marker that is not committed",
+          by.node);
+    } else if (request instanceof FetchRequest fetch
+        && fetch.readsCommitted()
+        && response instanceof FetchResponse fetched) {
+      List<RecordBatch> batches = RecordBatches.list(fetched.records());
+      List<RecordBatch> shown = AbortedRecords.drop(batches, fetched.abortedTransactions());
+      for (RecordBatch batch : batches) {
+        sim.coverage.count(shown.contains(batch) ? "committed-batch-read" : "batch-hidden");
+        check(
+            shown.contains(batch) == isVisible(id, batch),
+            "17",
+            "%s %s the batch at %d",
+            by.node,
+            shown.contains(batch) ? "shows" : "hides",
+            batch.baseOffset());
+      }
+    }
+  }
+
+  private boolean isVisible(PartitionId id, RecordBatch batch) {
+    if (!batch.isTransactional() || batch.isControl()) {
+      return !batch.isControl();
+    }
+    for (Stored later : sim.invariants.partition(id).ghost().committed()) {
+      if (later.base() > batch.baseOffset()
+          && later.producerId() == batch.producerId()
+          && later.firstSequence() < 0) {
+        return TransactionMarker.of(later.batch()).commit();
+      }
+    }
+    throw new Violation(
+        "17", "the transaction at offset %d of %s has not ended".formatted(batch.baseOffset(), id));
+  }
+
+  /** Invariant 19: what has yet to end; null for nothing. */
+  String missing() {
+    if (sim.profile != Profile.TRANSACTIONS) {
+      return null;
+    }
+    if (!running.isEmpty()) {
+      return "a copier waits for its transaction";
+    }
+    if (!sim.invariants
+        .image()
+        .topicsByName()
+        .keySet()
+        .containsAll(List.of(TOPIC, TopicName.GROUPS, TopicName.TRANSACTIONS))) {
+      return "a topic is missing";
+    }
+    if (isAnyOffline()) {
+      return null;
+    }
+    Response listed =
+        askNow(
+            TopicName.TRANSACTIONS,
+            new CoordinatorRequest(
+                first(TopicName.TRANSACTIONS), new TransactionRequest.ListTransactions(0)));
+    if (!(listed instanceof TransactionResponse.Described all)
+        || !all.transactions().stream().allMatch(it -> it.state().isIdle())) {
+      return "transactions have not ended";
+    }
+    return offsets() == null ? "the group's coordinator does not answer" : null;
+  }
+
+  void atRest() {
+    if (sim.profile != Profile.TRANSACTIONS) {
+      return;
+    }
+    List<PartitionId> outputs = List.of(first(TOPIC), new PartitionId(first(TOPIC).topicId(), 1));
+    if (isAnyOffline() || outputs.stream().anyMatch(this::wasUnclean)) {
+      return;
+    }
+    sim.coverage.count("outputs-compared");
+    Map<Integer, List<Long>> copied = new TreeMap<>();
+    outputs.forEach(id -> collect(id, copied));
+    for (Attempt each : attempts) {
+      boolean holds =
+          each.visible.isEmpty()
+              ? !each.mustCommit
+              : each.mayCommit && each.visible.size() == each.records;
+      check(
+          holds,
+          "17",
+          "transaction %d shows %d of %d records",
+          each.number,
+          each.visible.size(),
+          each.records);
+    }
+    GroupResponse.OffsetsFetched offsets = offsets();
+    check(offsets.unstable().isEmpty(), "19", "offsets wait for a transaction that has ended");
+    Map<Integer, List<Long>> consumed = new TreeMap<>();
+    offsets
+        .offsets()
+        .forEach(
+            it ->
+                consumed.put(
+                    it.partition().partition(), LongStream.range(0, it.offset()).boxed().toList()));
+    copied.remove(-1);
+    copied.values().forEach(Collections::sort);
+    copied.values().forEach(all -> all.forEach(one -> sim.coverage.count("record-copied")));
+    check(
+        consumed.equals(copied),
+        "20",
+        "the group consumed %s, and the output has %s",
+        consumed,
+        copied);
+  }
+
+  private void collect(PartitionId id, Map<Integer, List<Long>> copied) {
+    Ghost ghost = sim.invariants.partition(id).ghost();
+    for (int broker : sim.invariants.image().partition(id).replicas()) {
+      check(
+          sim.node(broker).log(id).state().transactions().open().isEmpty(),
+          "19",
+          "a transaction hangs in %s on node %d",
+          id,
+          broker);
+    }
+    for (Stored stored : ghost.committed()) {
+      for (Record record :
+          isVisible(id, stored.batch()) ? stored.batch().records() : List.<Record>of()) {
+        ByteBuffer value = record.value().duplicate();
+        if (attempts.get(value.getInt()).visible.add(value.getInt())) {
+          copied.computeIfAbsent(value.getInt(), input -> new ArrayList<>()).add(value.getLong());
+        } else {
+          // A leader that never had the deleted records cannot recognise their retry.
+          check(
+              ghost.isAnyDeleted(),
+              "17",
+              "the record at %d of %s is there twice",
+              record.offset(),
+              id);
+        }
+      }
+    }
+  }
+
+  private GroupResponse.OffsetsFetched offsets() {
+    return askNow(TopicName.GROUPS, new GroupRequest.FetchOffsets(Copier.GROUP))
+            instanceof GroupResponse.OffsetsFetched fetched
+        ? fetched
+        : null;
+  }
+
+  /** Null while the coordinator waits for its log. */
+  private Response askNow(String topic, Request<?> request) {
+    Response[] answer = {null};
+    sim.node(leaderOf(topic)).broker().coordinators.take(request, response -> answer[0] = response);
+    return answer[0];
+  }
+
+  int leaderOf(String topic) {
+    PartitionState state = sim.invariants.image().partition(first(topic));
+    return state == null ? -1 : state.leader();
+  }
+
+  PartitionId first(String topic) {
+    return new PartitionId(sim.clients.topicId(topic), 0);
+  }
+
+  private boolean isAnyOffline() {
+    return Stream.of(TOPIC, TopicName.GROUPS, TopicName.TRANSACTIONS)
+        .anyMatch(sim.invariants::isAnyOffline);
+  }
+
+  private boolean wasUnclean(PartitionId id) {
+    return sim.invariants.partition(id).wasUnclean();
+  }
+
+  private static void check(boolean holds, String invariant, String format, Object... values) {
+    if (!holds) {
+      throw new Violation(invariant, format.formatted(values));
+    }
+  }
+}

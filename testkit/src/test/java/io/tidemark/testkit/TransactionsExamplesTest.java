@@ -1,0 +1,189 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.TestNodes.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorSystem;
+import akka.stream.RestartSettings;
+import akka.stream.javadsl.RestartSource;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerFailure;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TransactionResult;
+import io.tidemark.client.Transactional;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The examples of docs/transactions.md, and what it promises, on three nodes. */
+class TransactionsExamplesTest {
+  @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
+
+  private final TidemarkClient tidemark = TIDEMARK.client();
+  private final ActorSystem<Void> system = TIDEMARK.system();
+  private final ProducerSettings<String, String> producerSettings =
+      ProducerSettings.create(tidemark, Serializer.string(), Serializer.string());
+  private final ConsumerSettings<String, String> consumerSettings =
+      ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.string());
+
+  private static List<String> committed(String topic) {
+    return TIDEMARK.read(topic, Deserializer.string(), IsolationLevel.READ_COMMITTED).stream()
+        .sorted()
+        .toList();
+  }
+
+  private static Throwable reasonOf(CompletionStage<TransactionResult> result) {
+    return assertInstanceOf(TransactionResult.Aborted.class, await(result)).reason();
+  }
+
+  @Test
+  void a_transfer_counts_on_both_accounts_or_on_none() {
+    TIDEMARK.createTopic("accounts", 3);
+
+    Producer<String, String> bank = Producer.create(producerSettings.withTransactionalId("bank-1"));
+
+    CompletionStage<TransactionResult> result =
+        bank.transact(
+            tx -> {
+              tx.send(new ProducerRecord<>("accounts", "alice", "-100"));
+              tx.send(new ProducerRecord<>("accounts", "bob", "+100"));
+            });
+
+    RuntimeException overdrawn = new IllegalStateException("overdrawn");
+    var refused =
+        bank.transactAsync(
+            tx ->
+                tx.send(new ProducerRecord<>("accounts", "bob", "+5"))
+                    .thenCompose(written -> CompletableFuture.failedFuture(overdrawn)));
+    var tooLarge =
+        bank.transact(
+            tx -> {
+              tx.send(new ProducerRecord<>("accounts", "bob", "+6"));
+              tx.send(new ProducerRecord<>("accounts", "alice", "6".repeat(2 << 20)));
+            });
+    bank.transact(tx -> tx.send(new ProducerRecord<>("accounts", "bob", "+7")));
+    await(bank.close());
+
+    assertEquals(new TransactionResult.Committed(), await(result));
+    assertSame(overdrawn, reasonOf(refused));
+    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, ((ProducerFailure) reasonOf(tooLarge)).error());
+    assertTrue(
+        TIDEMARK
+            .read("accounts", Deserializer.string(), IsolationLevel.READ_UNCOMMITTED)
+            .contains("+5"));
+    var bookings =
+        Consumer.plainSource(
+            consumerSettings.withGroupId("audit").withIsolationLevel(IsolationLevel.READ_COMMITTED),
+            Subscriptions.topics("accounts"));
+    assertEquals(
+        Set.of("+100", "+7", "-100"),
+        Set.copyOf(await(bookings.take(3).map(ConsumerRecord::value).runWith(Sink.seq(), system))));
+  }
+
+  @Test
+  void a_fenced_producer_learns_who_replaced_it_and_when() {
+    TIDEMARK.createTopic("fenced", 1);
+    Producer<String, String> first = Producer.create(producerSettings.withTransactionalId("same"));
+
+    var replaced =
+        first.transactAsync(
+            tx ->
+                tx.send(new ProducerRecord<>("fenced", "k", "first"))
+                    .thenCompose(
+                        written ->
+                            Producer.create(producerSettings.withTransactionalId("same"))
+                                .transact(
+                                    next ->
+                                        next.send(new ProducerRecord<>("fenced", "k", "second")))));
+
+    String message = reasonOf(replaced).getMessage();
+    assertTrue(
+        message.matches(
+            "PRODUCER_FENCED.* process " + ProcessHandle.current().pid() + " .* at 2.*"),
+        message);
+    assertEquals(
+        message,
+        reasonOf(first.transact(tx -> tx.send(new ProducerRecord<>("fenced", "k", "again"))))
+            .getMessage());
+    assertEquals(List.of("second"), committed("fenced"));
+  }
+
+  @Test
+  void wrong_uses_say_what_to_do() {
+    assertThrows(
+        IllegalStateException.class, () -> Producer.create(producerSettings).transact(tx -> {}));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> producerSettings.withTransactionalId("x").withAcks(Acks.LEADER));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> producerSettings.withTransactionalId("x".repeat(250)));
+    Producer<String, String> producer =
+        Producer.create(producerSettings.withTransactionalId("wrong"));
+    assertTrue(
+        await(
+                producer
+                    .send(new ProducerRecord<>("t", "k", "v"))
+                    .handle((no, failure) -> failure.getMessage()))
+            .contains("only within transact"));
+    await(producer.close());
+    assertTrue(reasonOf(producer.transact(tx -> {})).getMessage().contains("closed"));
+  }
+
+  private final AtomicInteger seen = new AtomicInteger();
+
+  /** One result is too large, so its transaction is aborted after others of it were written. */
+  private ProducerRecord<String, String> invoice(ConsumerRecord<String, String> order) {
+    return new ProducerRecord<>(
+        "invoices",
+        order.key(),
+        seen.incrementAndGet() == 150 ? "x".repeat(2 << 20) : order.value());
+  }
+
+  @Test
+  void a_stream_that_restarts_writes_each_result_once() {
+    TIDEMARK.createTopic("orders", 3);
+    TIDEMARK.createTopic("invoices", 2);
+    List<String> orders = IntStream.range(0, 300).mapToObj(String::valueOf).sorted().toList();
+    await(
+        Source.from(orders)
+            .map(it -> new ProducerRecord<>("orders", it, it))
+            .runWith(Producer.plainSink(producerSettings), system));
+
+    var billing =
+        RestartSource.onFailuresWithBackoff(
+            RestartSettings.create(Duration.ofMillis(100), Duration.ofSeconds(10), 0.2),
+            () ->
+                Transactional.source(
+                        consumerSettings.withGroupId("billing"), Subscriptions.topics("orders"))
+                    .map(message -> message.produce(invoice(message.record())))
+                    .via(Transactional.flow(producerSettings, "billing-1")));
+
+    await(billing.take(orders.size()).run(system));
+    assertEquals(orders, committed("invoices"));
+    assertTrue(seen.get() > orders.size());
+  }
+}
