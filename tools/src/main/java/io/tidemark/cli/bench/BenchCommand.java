@@ -25,6 +25,7 @@ import picocli.CommandLine.Command;
       LatencyCommand.class,
       EndToEndCommand.class,
       ReadCommand.class,
+      TransactionsCommand.class,
       FailoverCommand.class,
       DamageCommand.class,
       EntitiesFailoverCommand.class,

@@ -32,7 +32,7 @@ record Kept(long lost, long duplicates) {
       }
       reader.close();
       lost += Math.max(0, acknowledged - there);
-      duplicates += Math.max(0, there - acknowledged);
+      duplicates += Math.max(0, there - acknowledged - tally.transactions());
     }
     return new Kept(lost, Math.max(0, duplicates - tally.failed()));
   }

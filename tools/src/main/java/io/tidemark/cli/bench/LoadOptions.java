@@ -94,13 +94,15 @@ final class LoadOptions {
 
   /** With a producer of its own. */
   Writer.Target target(TidemarkClient client, String topic) {
-    ProducerSettings<ByteBuffer, ByteBuffer> settings =
-        ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.byteBuffer())
-            .withAcks(parsedAcks)
-            .withBatchSize(batch)
-            .withLinger(Duration.ofMillis(linger))
-            .withBufferMemory(4 * MEMORY);
-    return new Writer.Target(Producer.create(settings), topic, size);
+    return new Writer.Target(Producer.create(settings(client)), topic, size, 0);
+  }
+
+  ProducerSettings<ByteBuffer, ByteBuffer> settings(TidemarkClient client) {
+    return ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.byteBuffer())
+        .withAcks(parsedAcks)
+        .withBatchSize(batch)
+        .withLinger(Duration.ofMillis(linger))
+        .withBufferMemory(4 * MEMORY);
   }
 
   int size() {

@@ -1,5 +1,6 @@
 package io.tidemark.cli.bench;
 
+import io.tidemark.client.TransactionResult;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
@@ -13,6 +14,7 @@ class Tally {
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int DIGITS = 3;
 
+  private final LongAdder transactions = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final AtomicReference<String> firstFailure = new AtomicReference<>();
   private final Recorder latencies = new Recorder(LONGEST_NANOS, DIGITS);
@@ -38,6 +40,18 @@ class Tally {
   /** Counts a record that nobody waits for. One thread at a time for each partition. */
   void read(int partition) {
     byPartition.setRelease(partition, byPartition.getPlain(partition) + 1);
+  }
+
+  void ended(TransactionResult result) {
+    transactions.increment();
+    if (!(result instanceof TransactionResult.Committed)) {
+      failed(result.toString());
+    }
+  }
+
+  /** Each one may have left a marker in each partition. */
+  long transactions() {
+    return transactions.sum();
   }
 
   void failed(String reason) {

@@ -2,6 +2,8 @@ package io.tidemark.cli.bench;
 
 import static io.tidemark.cli.local.Answers.await;
 
+import io.tidemark.client.Producer;
+import io.tidemark.common.Acks;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,16 +37,24 @@ final class ThroughputCommand implements Callable<Integer> {
           "How many share the 32 MiB, each with its own thread (default: ${DEFAULT-VALUE}).")
   private int producers = 1;
 
+  @Option(
+      names = "--commit-interval",
+      paramLabel = "MS",
+      description = "Writes in transactions, and commits this often (default: no transactions).")
+  private int commitMs;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
     load.check(cluster);
     time.check(cluster);
     cluster.require("--producers", producers, 1, MAX_PRODUCERS);
+    cluster.require("--commit-interval", commitMs, 0, load.acks() == Acks.ALL ? 10_000 : 0);
     Map<String, Object> parameters = new LinkedHashMap<>();
     load.addTo(parameters);
     time.addTo(parameters);
     parameters.put("producers", producers);
+    parameters.put("commitInterval", commitMs);
     cluster.addTo(parameters);
     return Runs.execute(cluster, parameters, List.of(), this::measure);
   }
@@ -54,10 +64,13 @@ final class ThroughputCommand implements Callable<Integer> {
     Tally tally = new Tally(load.partitions());
     List<Writer> writers = new ArrayList<>();
     for (int i = 0; i < producers; i++) {
+      var settings =
+          load.settings(bench.client()).withTransactionalId(commitMs == 0 ? "" : "bench-" + i);
       Room room = load.room(producers);
       writers.add(
           new Writer(
-              load.target(bench.client(), TOPIC),
+              new Writer.Target(
+                  Producer.create(settings), TOPIC, load.size(), commitMs * 1_000_000L),
               tally,
               room,
               Pace.asRoomAllows(room),

@@ -4,6 +4,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.SendCallback;
+import io.tidemark.client.Transaction;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -26,8 +27,10 @@ final class Writer {
    *
    * @param producer is closed in the end
    * @param size of the values, in bytes
+   * @param commitNanos how long each transaction is written to; 0 for no transactions
    */
-  record Target(Producer<ByteBuffer, ByteBuffer> producer, String topic, int size) {}
+  record Target(
+      Producer<ByteBuffer, ByteBuffer> producer, String topic, int size, long commitNanos) {}
 
   private final Target target;
   private final Tally tally;
@@ -38,6 +41,9 @@ final class Writer {
   private final Thread thread;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile boolean stopped;
+  private Transaction<ByteBuffer, ByteBuffer> transaction;
+  private CompletableFuture<Void> body = new CompletableFuture<>();
+  private long commitAt = System.nanoTime();
 
   Writer(Target target, Tally tally, Room room, Pace pace, Key key) {
     this.target = target;
@@ -67,21 +73,42 @@ final class Writer {
       ended.complete(null);
     } catch (RuntimeException e) {
       ended.completeExceptionally(e);
+    } finally {
+      body.complete(null);
     }
   }
 
   private void send(long number, long since) {
     // Another piece of the same random bytes each time: nothing is made, and nothing compresses.
     int at = (int) (number * 61 % RANDOM_BYTES);
-    target
-        .producer()
-        .send(
-            new ProducerRecord<>(
-                target.topic(),
-                (int) (number % tally.partitions()),
-                keyOf(number, since),
-                ByteBuffer.wrap(random, at, target.size())),
-            new Told(since));
+    ProducerRecord<ByteBuffer, ByteBuffer> record =
+        new ProducerRecord<>(
+            target.topic(),
+            (int) (number % tally.partitions()),
+            keyOf(number, since),
+            ByteBuffer.wrap(random, at, target.size()));
+    if (target.commitNanos() == 0) {
+      target.producer().send(record, new Told(since));
+    } else {
+      transactionAt(since).send(record, new Told(since));
+    }
+  }
+
+  private Transaction<ByteBuffer, ByteBuffer> transactionAt(long now) {
+    if (now - commitAt >= 0) {
+      commitAt = now + target.commitNanos();
+      body.complete(null);
+      body = new CompletableFuture<>();
+      target
+          .producer()
+          .transactAsync(
+              begun -> {
+                transaction = begun;
+                return body;
+              })
+          .thenAccept(tally::ended);
+    }
+    return transaction;
   }
 
   /** Made for each record, and kept until it is acknowledged: as small as can be. */

@@ -26,7 +26,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
   private static final String COMMITTABLE = "tidemark-committable";
   private static final List<String> PEERS = List.of("kafka", "jraft", "ratis");
 
-  /** The Raft libraries have no consumers. */
+  /** The Raft libraries have no consumers and no transactions. */
   private static final List<String> READERS = List.of("kafka");
 
   @Mixin private Plan plan;
@@ -79,7 +79,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
   public Integer call() throws Exception {
     plan.check();
     boolean reads = plan.workload == Plan.Workload.READ;
-    List<String> peers = reads ? READERS : PEERS;
+    List<String> peers = reads || plan.workload == Plan.Workload.TRANSACTIONS ? READERS : PEERS;
     List<String> contestants = new ArrayList<>(against == null ? peers : against);
     for (String peer : contestants) {
       if (!peers.contains(peer)) {
@@ -95,7 +95,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
     List<Measurement> measurements = new ArrayList<>();
     for (int run = 1; run <= runs; run++) {
       for (String contestant : contestants) {
-        if (plan.workload != Plan.Workload.LATENCY) {
+        if (reads || plan.workload == Plan.Workload.THROUGHPUT) {
           memory.fill();
         }
         System.out.printf(
@@ -146,7 +146,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
           "%s ended with %d and %s: %s"
               .formatted(contestant, code, json == null ? "without a result" : json, command));
     }
-    return Measurement.parse(json)
+    // The other contestants count each commit as one record.
+    return Measurement.parse(json.replace("commitsPerSecond", "recordsPerSecond"))
         .with("contestant", contestant)
         .with("workload", plan.workload.toString());
   }

@@ -14,7 +14,9 @@ public final class Plan {
     /** At a fixed rate, however slow the answers are; measured from when each was due. */
     LATENCY,
     /** A backlog is written, and one consumer reads it again and again. */
-    READ;
+    READ,
+    /** One transaction after the other, each with a record for every partition. */
+    TRANSACTIONS;
 
     @Override
     public String toString() {

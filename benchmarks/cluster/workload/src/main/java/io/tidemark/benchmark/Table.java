@@ -59,6 +59,10 @@ public final class Table {
                 + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|--:|--:|\n")
         + part(
             measurements,
+            "transactions",
+            "| size | partitions | flush | contestant | runs | commits/s | p50, ms | p99, ms | Tidemark to it | its p99 to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n")
+        + part(
+            measurements,
             "read",
             "| size | partitions | flush | contestant | runs | records/s | MB/s"
                 + " | µs of CPU a record, client | nodes | it to Kafka |\n"
@@ -104,6 +108,16 @@ public final class Table {
                   cell(runs, "p99Ms"),
                   cell(runs, "p999Ms"),
                   cell(runs, "maxMs"),
+                  ratio(tidemark, runs, "p99Ms"));
+    }
+    if (setup.workload.equals("transactions")) {
+      return start
+          + " | %s | %s | %s | %s | %s |%n"
+              .formatted(
+                  cell(runs, "recordsPerSecond"),
+                  cell(runs, "p50Ms"),
+                  cell(runs, "p99Ms"),
+                  ratio(tidemark, runs, "recordsPerSecond"),
                   ratio(tidemark, runs, "p99Ms"));
     }
     if (setup.workload.equals("read")) {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +54,11 @@ final class KafkaPeer implements Peer {
                 5000,
                 "request.timeout.ms",
                 5000));
-    producer = new KafkaProducer<>(settings(plan, servers), serializer(), serializer());
+    Map<String, Object> settings = new HashMap<>(settings(plan, servers));
+    if (plan.workload == Plan.Workload.TRANSACTIONS) {
+      settings.put("transactional.id", "bench");
+    }
+    producer = new KafkaProducer<>(settings, serializer(), serializer());
   }
 
   private static ByteArraySerializer serializer() {
@@ -65,11 +70,18 @@ final class KafkaPeer implements Peer {
     String cluster = Uuid.randomUuid().toString();
     for (int node = 0; node < Nodes.COUNT; node++) {
       Path properties = properties(node, ports, nodes.directory(node));
+      if (plan.workload == Plan.Workload.TRANSACTIONS && plan.flush == Plan.Flush.EACH_COMMIT) {
+        // For the coordinator's log, too.
+        Files.writeString(properties, "log.flush.interval.messages=1\n", StandardOpenOption.APPEND);
+      }
       nodes.start(node, KafkaNode.class, List.of(properties.toString(), cluster));
     }
     KafkaPeer peer = new KafkaPeer(plan, addresses(ports.subList(0, Nodes.COUNT), node -> ""));
     try {
       peer.createTopic(nodes);
+      if (plan.workload == Plan.Workload.TRANSACTIONS) {
+        peer.producer.initTransactions();
+      }
       return peer;
     } catch (Exception e) {
       peer.close();
@@ -153,6 +165,14 @@ final class KafkaPeer implements Peer {
 
   @Override
   public void send(int partition, byte[] request, Consumer<Throwable> done) {
+    if (plan.workload == Plan.Workload.TRANSACTIONS) {
+      producer.beginTransaction();
+      partitions()
+          .forEach(it -> producer.send(new ProducerRecord<>(TOPIC, it.partition(), null, request)));
+      producer.commitTransaction();
+      done.accept(null);
+      return;
+    }
     producer.send(
         new ProducerRecord<>(TOPIC, partition, null, request),
         (metadata, failure) -> done.accept(failure));
