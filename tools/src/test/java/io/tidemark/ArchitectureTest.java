@@ -174,6 +174,7 @@ class ArchitectureTest {
           Map.entry(
               "cli.bench",
               Set.of(
+                  "cli.attack",
                   "cli.accounts",
                   "cli.local",
                   "client",
@@ -181,6 +182,7 @@ class ArchitectureTest {
                   "journal.metrics",
                   "protocol",
                   "record")),
+          Map.entry("cli.attack", Set.of("cli.local", "channel", "wire", "protocol", "record")),
           // Sharded entities as an application has them.
           Map.entry("cli.accounts", Set.of()),
           Map.entry(

@@ -186,11 +186,12 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   }
 
   private void disconnected(String id, ChannelState state) {
-    if (state.exception() != null) {
+    Connection connection = connections.get(id);
+    if (connection != null && state.exception() != null) {
       faults.warn(
           () ->
               "A Kafka client at %s failed to authenticate: %s"
-                  .formatted(state.remoteAddress(), state.exception()));
+                  .formatted(connection.client(), state.exception()));
     }
     forget(id);
   }

@@ -252,7 +252,7 @@ public final class Connection implements ChannelLoop.Selectable {
     if (isLoss) {
       close(e.toString());
     } else {
-      fail(e.toString());
+      fail(e.getClass() == IllegalArgumentException.class ? e.getMessage() : e.toString());
     }
   }
 

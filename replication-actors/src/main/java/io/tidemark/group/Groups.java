@@ -150,6 +150,11 @@ final class Groups {
       return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat.version());
     }
     if (!member.topics.equals(wanted(heartbeat))) {
+      Failed refusal =
+          refuseSize(group, heartbeat, GroupRecord.Member.sizeOf(member.id, member.topics));
+      if (refusal != null) {
+        return refusal;
+      }
       member.topics = wanted(heartbeat);
       newGeneration(group);
     } else if (heartbeat.version() == member.version && group.giveUp(member, heartbeat.held())) {
@@ -177,15 +182,21 @@ final class Groups {
     if (group.members.size() >= settings.maxMembers()) {
       return full("group '%s' already has %d members".formatted(group.id, group.members.size()));
     }
+    Failed refusal = refuseSize(group, heartbeat, 0);
+    return refusal != null ? refusal : refuseToTake(group);
+  }
+
+  private Failed refuseSize(Group group, Heartbeat heartbeat, int replacedBytes) {
     int bytes =
         group.membershipBytes()
+            - replacedBytes
             + GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
     if (bytes > settings.maxMembershipBytes()) {
       return full(
           "the ids and topics of the members of group '%s' would need %d bytes of %d"
               .formatted(group.id, bytes, settings.maxMembershipBytes()));
     }
-    return refuseToTake(group);
+    return null;
   }
 
   private Failed refuseToTake(Group group) {
@@ -334,6 +345,9 @@ final class Groups {
   }
 
   private GroupResponse leave(Group group, Leave leave) {
+    if (leave.memberId() == null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, "the request to leave has no member id");
+    }
     Group.Member member = group.members.get(leave.memberId());
     if (member != null) {
       remove(group, List.of(member));

@@ -14,6 +14,7 @@ import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.group.GroupRecord.GroupIdle;
 import io.tidemark.group.GroupRecord.OffsetsCommitted;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
@@ -410,6 +411,17 @@ class GroupCoordinatorTest {
         ErrorCode.INVALID_REQUEST,
         coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, null, null, 10_000)).error());
     assertEquals(ErrorCode.INVALID_REQUEST, coordinator.commit("", 0, 1, -1).error());
+    assertEquals(
+        ErrorCode.INVALID_REQUEST, coordinator.ask(new GroupRequest.Leave(GROUP, null)).error());
+  }
+
+  @Test
+  void a_member_cannot_outgrow_its_groups_record_by_changing_its_topics() {
+    coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10_000));
+    Heartbeat huge =
+        new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("x".repeat(2_000_000)), 10_000);
+
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.ask(huge).error());
   }
 
   @Test

@@ -183,8 +183,9 @@ final class NodeCommand implements Callable<Integer> {
           ConfigFactory.parseMap(own)
               .withFallback(further())
               .withFallback(defaults)
-              .withFallback(ConfigFactory.load());
-      Config resolved = ConfigFactory.systemProperties().withFallback(all).resolve();
+              .withFallback(ConfigFactory.defaultApplication());
+      // Resolved last, so that defaults follow the settings that they refer to.
+      Config resolved = ConfigFactory.load(all);
       Tidemark.checkSettings(resolved);
       return resolved;
     } catch (ConfigException | IllegalArgumentException e) {

@@ -32,6 +32,11 @@ final class BenchCluster {
   private static final long LOOK_MILLIS = 50;
   private static final int TAIL_LINES = 15;
 
+  /** The options of each node's JVM. */
+  interface NodeOptions {
+    List<String> of(NodeProcesses nodes, int id);
+  }
+
   private final Path dir;
   private final Progress progress;
   private final NodeProcesses nodes;
@@ -41,7 +46,7 @@ final class BenchCluster {
   private ProcessCluster cluster;
   private int questions;
 
-  private BenchCluster(ClusterOptions options, List<String> settings, Progress progress)
+  private BenchCluster(ClusterOptions options, NodeOptions settings, Progress progress)
       throws IOException, GeneralSecurityException {
     this.progress = progress;
     this.dir = Files.createTempDirectory(options.parent(), "tidemark-bench");
@@ -59,7 +64,7 @@ final class BenchCluster {
    * @param settings of the nodes, as JVM options
    */
   static Figures run(
-      ClusterOptions options, List<String> settings, Progress progress, Benchmark benchmark)
+      ClusterOptions options, NodeOptions settings, Progress progress, Benchmark benchmark)
       throws Exception {
     BenchCluster bench = new BenchCluster(options, settings, progress);
     Runtime.getRuntime().addShutdownHook(bench.cleaner);
@@ -80,13 +85,13 @@ final class BenchCluster {
     }
   }
 
-  private List<String> jvmOptions(ClusterOptions options, List<String> settings, int id) {
+  private List<String> jvmOptions(ClusterOptions options, NodeOptions settings, int id) {
     List<String> all = new ArrayList<>(List.of("-Xms1g", "-Xmx1g"));
     all.add("-Dtidemark.replication.flush=" + options.flush());
     all.add("-Dtidemark.storage.metrics=" + NodeCounters.class.getName());
     all.add("-D" + NodeCounters.FILE + "=" + countersOf(id));
     all.addAll(security.nodeOptions());
-    all.addAll(settings);
+    all.addAll(settings.of(nodes, id));
     all.addAll(options.nodeOptions());
     return all;
   }
@@ -105,6 +110,10 @@ final class BenchCluster {
 
   NodeProcesses nodes() {
     return nodes;
+  }
+
+  ClusterSecurity security() {
+    return security;
   }
 
   Progress progress() {

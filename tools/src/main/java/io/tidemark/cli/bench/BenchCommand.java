@@ -28,6 +28,7 @@ import picocli.CommandLine.Command;
       TransactionsCommand.class,
       FailoverCommand.class,
       DamageCommand.class,
+      AttackCommand.class,
       EntitiesFailoverCommand.class,
       CatchUpCommand.class,
       IdleCommand.class

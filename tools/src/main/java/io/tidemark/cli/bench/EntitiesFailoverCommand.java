@@ -151,7 +151,8 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       bench.nodes().killAll();
       bench.progress().say("the same with Akka's split-brain resolver and its defaults");
       Figures akka =
-          BenchCluster.run(cluster, settings("akka"), bench.progress(), this::measureOne);
+          BenchCluster.run(
+              cluster, (nodes, id) -> settings("akka"), bench.progress(), this::measureOne);
       double most = akka.byName().get(MOST).value();
       akka.faults().forEach(it -> bench.progress().say("with Akka's defaults: " + it));
       figures

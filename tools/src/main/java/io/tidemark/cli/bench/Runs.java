@@ -21,6 +21,16 @@ final class Runs {
       List<String> settings,
       Benchmark benchmark)
       throws Exception {
+    return execute(options, parameters, (nodes, id) -> settings, benchmark);
+  }
+
+  /** The same with settings that differ between the nodes. */
+  static int execute(
+      ClusterOptions options,
+      Map<String, Object> parameters,
+      BenchCluster.NodeOptions settings,
+      Benchmark benchmark)
+      throws Exception {
     Progress progress = Progress.onStandardError();
     describeMachine(options);
     List<Figures> all = new ArrayList<>();

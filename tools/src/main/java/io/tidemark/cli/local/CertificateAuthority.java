@@ -2,6 +2,7 @@ package io.tidemark.cli.local;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -10,9 +11,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -21,6 +28,9 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import javax.security.auth.x500.X500Principal;
 
 /** Issues certificates for a cluster that lives for one run. Its own key stays in memory. */
@@ -78,6 +88,35 @@ public final class CertificateAuthority {
         link.resolve("tls.crt").toString(),
         engine + "ca-cert-file",
         link.resolve("ca.crt").toString());
+  }
+
+  /** Reads the files at this path. */
+  static SSLContext contextFor(Path link) throws IOException, GeneralSecurityException {
+    char[] password = new char[0];
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, password);
+    store.setCertificateEntry("authority", certificateIn(link.resolve("ca.crt")));
+    PrivateKey key =
+        KeyFactory.getInstance("RSA")
+            .generatePrivate(new PKCS8EncodedKeySpec(read(link.resolve("tls.key"))));
+    store.setKeyEntry(
+        "own", key, password, new Certificate[] {certificateIn(link.resolve("tls.crt"))});
+    KeyManagerFactory own = KeyManagerFactory.getInstance("SunX509");
+    own.init(store, password);
+    TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
+    trusted.init(store);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(own.getKeyManagers(), trusted.getTrustManagers(), null);
+    return context;
+  }
+
+  private static Certificate certificateIn(Path file) throws IOException, GeneralSecurityException {
+    return CertificateFactory.getInstance("X.509")
+        .generateCertificate(new ByteArrayInputStream(read(file)));
+  }
+
+  private static byte[] read(Path file) throws IOException {
+    return Base64.getMimeDecoder().decode(Files.readString(file).replaceAll("-----.*", ""));
   }
 
   private static KeyPair newKeys() throws GeneralSecurityException {

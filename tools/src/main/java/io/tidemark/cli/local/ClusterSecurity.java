@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import javax.net.ssl.SSLContext;
 
 /** Fresh secrets or certificates for a local cluster and its clients. With either, ACLs are on. */
 public final class ClusterSecurity {
@@ -102,6 +103,15 @@ public final class ClusterSecurity {
       case SECRET -> ConfigFactory.parseMap(Map.of(PATH + "login", loginOf(client)));
       case TLS -> ConfigFactory.parseMap(CertificateAuthority.settingsFor(dir.resolve(client)));
     };
+  }
+
+  public String secretOf(String client) {
+    return secrets.get(client);
+  }
+
+  /** The current keys of a client, for sockets without an actor system. */
+  public SSLContext tlsOf(String client) throws IOException, GeneralSecurityException {
+    return CertificateAuthority.contextFor(dir.resolve(client));
   }
 
   private String loginOf(String client) {

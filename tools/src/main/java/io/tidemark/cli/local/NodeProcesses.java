@@ -51,13 +51,18 @@ public final class NodeProcesses implements AutoCloseable {
   public NodeProcesses(Path dir, int count, Launch launch) {
     this.dir = dir;
     this.launch = launch;
-    this.ports = FreePorts.find(count * (1 + Port.values().length));
+    this.ports = FreePorts.find(count * (2 + Port.values().length));
     this.addresses = ports.stream().limit(count).map(port -> "127.0.0.1:" + port).toList();
   }
 
   /** One of a node's ports beside its actor system's. */
   public int portOf(int id, Port port) {
     return ports.get(count() * (1 + port.ordinal()) + id - 1);
+  }
+
+  /** A free port for Kafka's clients. The node opens it only if its options say so. */
+  public int kafkaPortOf(int id) {
+    return ports.get(ports.size() - id);
   }
 
   public List<String> clientAddresses() {

@@ -1,0 +1,35 @@
+package io.tidemark.channel;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class ClientMemoryTest {
+  private record Held(String principal, AtomicLong bytes) implements ClientMemory.Holder {
+    @Override
+    public long bufferedBytes() {
+      return bytes.get();
+    }
+
+    @Override
+    public void evict() {
+      bytes.set(0);
+    }
+  }
+
+  @Test
+  void the_principal_that_holds_most_loses_its_largest_connection() {
+    ClientMemory memory = new ClientMemory(100);
+    List<Held> all =
+        List.of(
+            new Held("hoarder", new AtomicLong(30)),
+            new Held("hoarder", new AtomicLong(35)),
+            new Held("honest", new AtomicLong(50)));
+
+    all.forEach(memory::buffersChanged);
+
+    assertEquals(List.of(30L, 0L, 50L), all.stream().map(Held::bufferedBytes).toList());
+  }
+}

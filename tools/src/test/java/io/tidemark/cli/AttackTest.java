@@ -1,0 +1,38 @@
+package io.tidemark.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("long")
+class AttackTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"secret", "tls"})
+  void a_hostile_client_ends_no_node_moves_no_controller_and_gets_no_record(
+      String security, @TempDir Path dir) throws Exception {
+    // The timeouts are long, so that other tests on the same machine cause no election.
+    String arguments =
+        """
+        bench attack --security %s --moves 1000 --warmup 2 --seconds 1 --partitions 3 --json
+        --node-option=-XX:+UseSerialGC --node-option=-XX:TieredStopAtLevel=1
+        --node-option=-Dtidemark.controller.fetch-timeout=10s
+        --node-option=-Dtidemark.controller.session-timeout=10s
+        """
+            .formatted(security);
+
+    CommandLineProcess bench = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    JsonNode found = bench.json();
+    assertTrue(found.get("connections").intValue() > 3_000, found::toString);
+    assertTrue(found.get("allowedBatches").intValue() > 0, found::toString);
+    assertTrue(found.get("warnings").intValue() < 100, found::toString);
+  }
+}

@@ -1,0 +1,151 @@
+package io.tidemark.security;
+
+import static io.tidemark.cluster.NumberedRecords.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import io.tidemark.channel.Port;
+import io.tidemark.cli.ForkedJava;
+import io.tidemark.cli.Main;
+import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.cli.local.NodeProcesses;
+import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.cli.local.Progress;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.cluster.NumberedRecords;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes with the five lines of docs/security.md. */
+@Tag("long")
+class CertificateRotationTest {
+  @TempDir private Path dir;
+
+  @Test
+  void certificates_are_replaced_under_load_without_a_failed_request() throws Exception {
+    ClusterSecurity security = new ClusterSecurity(ClusterSecurity.Mode.TLS, dir);
+    List<String> options = options();
+    NodeProcesses nodes =
+        new NodeProcesses(
+            dir, 3, new NodeProcesses.Launch(ForkedJava.production(), Main.class, id -> options));
+    ProcessCluster cluster =
+        new ProcessCluster(
+            nodes, Progress.onStandardError(), security.ofClient(ClusterSecurity.ADMIN));
+    try {
+      cluster.awaitNodes();
+      await(cluster.client().createTopic("orders", 3, 3, Map.of()));
+      TopicDescription before = cluster.awaitInSync("topic ready", "orders");
+      NumberedRecords records =
+          new NumberedRecords(cluster.system(), cluster.client(), "orders", 3);
+      await(records.write(30));
+      CompletableFuture<Void> rotated = new CompletableFuture<>();
+      CompletableFuture<Void> load =
+          CompletableFuture.runAsync(
+              () -> {
+                while (!rotated.isDone()) {
+                  await(records.write(30));
+                }
+              });
+
+      try {
+        long serial = security.issueCertificates();
+        awaitSerial(cluster, security.tlsOf(ClusterSecurity.GUEST), serial);
+      } finally {
+        rotated.complete(null);
+      }
+
+      await(load);
+      assertEquals(
+          before.partitions(), await(cluster.client().describeTopic("orders")).partitions());
+      // With a restart, all connections of one node begin anew, with the new certificates.
+      int restarted = before.controllerId() % 3 + 1;
+      nodes.kill(restarted);
+      await(records.write(30));
+      nodes.start(restarted);
+      cluster.awaitInSync("node back", "orders");
+      records.assertAllThere();
+      assertArteryCloses(security.tlsOf(ClusterSecurity.ADMIN), arteryPortOf(cluster, 1));
+    } finally {
+      cluster.system().terminate();
+      nodes.discard();
+    }
+  }
+
+  private List<String> options() throws IOException {
+    String lines = Files.readString(Path.of("../docs/security.md")).split("```(hocon)?")[1].strip();
+    assertEquals(5, lines.lines().count());
+    String all =
+        lines
+                .replace("/etc/shop/tls", dir.resolve("node").toString())
+                .replaceAll(" = \\[\"(.*)\"]", ".0 = $1")
+            + """
+
+        akka.remote.artery.ssl.rotating-keys-engine.ssl-context-cache-ttl = 2s
+        tidemark.controller.session-timeout = 10s
+        tidemark.controller.leader-balance-interval = 1h
+        """;
+    return all.lines().map(line -> "-D" + line.replace(" = ", "=")).toList();
+  }
+
+  private static void awaitSerial(ProcessCluster cluster, SSLContext tls, long serial) {
+    List<Integer> ports = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      ports.add(arteryPortOf(cluster, id));
+      for (Port port : Port.values()) {
+        ports.add(cluster.nodes().portOf(id, port));
+      }
+    }
+    TestProbe.create(cluster.system())
+        .awaitAssert(
+            Duration.ofSeconds(60),
+            () -> {
+              ports.removeIf(port -> serialAt(tls, port) == serial);
+              assertEquals(List.of(), ports, "ports with the old certificate");
+              return null;
+            });
+  }
+
+  private static long serialAt(SSLContext tls, int port) {
+    try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket("127.0.0.1", port)) {
+      socket.setSoTimeout(10_000);
+      socket.getSession().invalidate();
+      return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
+          .getSerialNumber()
+          .longValue();
+    } catch (IOException e) {
+      return -1;
+    }
+  }
+
+  private static int arteryPortOf(ProcessCluster cluster, int id) {
+    return Integer.parseInt(cluster.nodes().addresses().get(id - 1).split(":")[1]);
+  }
+
+  /** A client that got in there would be above all ACLs. */
+  private static void assertArteryCloses(SSLContext client, int port) throws IOException {
+    try (Socket socket = client.getSocketFactory().createSocket("127.0.0.1", port)) {
+      socket.setSoTimeout(60_000);
+      IOException end =
+          assertThrows(
+              IOException.class, () -> new DataInputStream(socket.getInputStream()).readByte());
+      assertFalse(end instanceof SocketTimeoutException, "Artery accepts a client's certificate");
+    }
+  }
+}
