@@ -51,21 +51,24 @@
     <!-- Test kits that were not published at 2.8.5. -->
     <akka.tck.version>2.6.21</akka.tck.version>
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
-    <h2.version>2.3.232</h2.version>
-    <logback.version>1.2.13</logback.version>
-    <pcollections.version>4.0.2</pcollections.version>
-    <!-- As akka-serialization-jackson has it; applications may bring a later one. -->
-    <jackson.version>2.13.5</jackson.version>
-    <zstd.version>1.5.6-3</zstd.version>
-    <!-- As Kafka 4.4's clients have them. -->
-    <lz4.version>1.11.2</lz4.version>
-    <snappy.version>1.1.10.7</snappy.version>
-    <picocli.version>4.7.6</picocli.version>
+    <!-- akka -->
+    <akka.http.version>10.5.3</akka.http.version>
+    <!-- /akka -->
+    <h2.version>2.5.252</h2.version>
+    <logback.version>1.6.10</logback.version>
+    <!-- For Logback. The modules use only what version 1.7 has, too. -->
+    <slf4j.version>2.0.18</slf4j.version>
+    <pcollections.version>5.0.0</pcollections.version>
+    <jackson.version>2.23.1</jackson.version>
+    <zstd.version>1.6.0-1</zstd.version>
+    <lz4.version>1.15.0</lz4.version>
+    <snappy.version>1.1.10.12</snappy.version>
+    <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <kafka.version>3.9.1</kafka.version>
+    <kafka.version>3.9.2</kafka.version>
     <!-- What the module kafka-protocol speaks with; its classes are moved, so that any other version may stand beside it. -->
     <kafka.protocol.version>4.4.0</kafka.protocol.version>
     <scalatest.version>3.2.16</scalatest.version>
@@ -139,6 +142,23 @@
         <artifactId>akka-management_${scala.binary}</artifactId>
         <version>${akka.management.version}</version>
       </dependency>
+      <!-- akka -->
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http_${scala.binary}</artifactId>
+        <version>${akka.http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http-core_${scala.binary}</artifactId>
+        <version>${akka.http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http-spray-json_${scala.binary}</artifactId>
+        <version>${akka.http.version}</version>
+      </dependency>
+      <!-- /akka -->
       <!-- Every Akka module, transitive ones too: mixed versions do not start. -->
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -224,6 +244,12 @@
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
         <version>${akka.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.lz4</groupId>
+            <artifactId>lz4-java</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -274,6 +300,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-api</artifactId>
+        <version>${slf4j.version}</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson</groupId>
@@ -406,6 +437,18 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
         <version>3.1.2</version>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.5.0</version>
+        <configuration>
+          <rules>
+            <externalRules>
+              <location>${session.executionRootDirectory}/.ci/safe-versions.xml</location>
+            </externalRules>
+          </rules>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>

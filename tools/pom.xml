@@ -15,7 +15,7 @@
     <!-- They wait for elections, time-outs and processes more than they work. -->
     <forkCount>3</forkCount>
     <!-- As Spring Boot 3.5 brings it. -->
-    <newer.jackson.version>2.19.2</newer.jackson.version>
+    <other.jackson.version>2.19.2</other.jackson.version>
   </properties>
 
   <dependencies>
@@ -104,7 +104,7 @@
         <executions>
           <execution>
             <!-- For the test that a node runs with it. -->
-            <id>newer-jackson</id>
+            <id>other-jackson</id>
             <phase>process-test-resources</phase>
             <goals>
               <goal>copy</goal>
@@ -114,40 +114,40 @@
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.core</groupId>
                   <artifactId>jackson-annotations</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.core</groupId>
                   <artifactId>jackson-core</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.core</groupId>
                   <artifactId>jackson-databind</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.dataformat</groupId>
                   <artifactId>jackson-dataformat-cbor</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.datatype</groupId>
                   <artifactId>jackson-datatype-jdk8</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.datatype</groupId>
                   <artifactId>jackson-datatype-jsr310</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>com.fasterxml.jackson.module</groupId>
                   <artifactId>jackson-module-parameter-names</artifactId>
-                  <version>${newer.jackson.version}</version>
+                  <version>${other.jackson.version}</version>
                 </artifactItem>
               </artifactItems>
-              <outputDirectory>${project.build.directory}/newer-jackson</outputDirectory>
+              <outputDirectory>${project.build.directory}/other-jackson</outputDirectory>
             </configuration>
           </execution>
           <execution>

@@ -47,8 +47,6 @@ public final class PekkoEdition {
               "akka.multi-node.version", "1.4.0",
               "akka.projection.version", PROJECTION_VERSION,
               "akka.management.version", "1.1.1",
-              "jackson.version", "2.21.6",
-              "logback.version", "1.5.36",
               // The translated imports are not in alphabetical order.
               "spotless.check.skip", "true"));
 

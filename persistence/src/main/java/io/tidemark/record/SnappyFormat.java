@@ -60,6 +60,7 @@ final class SnappyFormat {
     while (in.hasRemaining()) {
       int length = inBlocks ? blockLength(in) : in.remaining();
       int unpacked = Snappy.uncompressedLength(packed, in.position(), length);
+      // New versions of snappy-java check this, too. The application may bring an older one.
       if (unpacked < 0 || unpacked > (long) length * MAX_RATIO) {
         throw new IOException(
             "%d compressed bytes cannot contain %d bytes, as they declare"

@@ -78,7 +78,7 @@ class HostileBatchTest {
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(Compression.SNAPPY, 1, twoMillion), 0);
 
-    assertRefused("5 compressed bytes cannot contain 2000000 bytes", batch);
+    assertRefused("declared in 5 bytes of compressed data", batch);
   }
 
   @Test

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Applications bring a later Jackson, as those on Spring Boot do. */
-class NewerJacksonTest {
+/** Applications bring another Jackson, as those on Spring Boot do. */
+class OtherJacksonTest {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
   private static final long LOOK_MILLIS = 50;
 
@@ -28,7 +28,7 @@ class NewerJacksonTest {
     Path log = dir.resolve("log");
     String port = String.valueOf(FreePorts.find(1).get(0));
     List<String> command = ForkedJava.production();
-    command.add(withNewerJackson(command.remove(command.size() - 1)));
+    command.add(withOtherJackson(command.remove(command.size() - 1)));
     command.addAll(List.of(Main.class.getName(), "node", "--id=1", "--port=" + port));
     command.addAll(List.of("--dir=" + dir.resolve("data"), "--seed=127.0.0.1:" + port));
 
@@ -48,19 +48,19 @@ class NewerJacksonTest {
     }
   }
 
-  private static String withNewerJackson(String classPath) throws IOException {
-    List<String> newer;
-    try (Stream<Path> jars = Files.list(Path.of("target", "newer-jackson"))) {
-      newer = jars.map(jar -> jar.toAbsolutePath().toString()).toList();
+  private static String withOtherJackson(String classPath) throws IOException {
+    List<String> other;
+    try (Stream<Path> jars = Files.list(Path.of("target", "other-jackson"))) {
+      other = jars.map(jar -> jar.toAbsolutePath().toString()).toList();
     }
-    List<String> older =
+    List<String> own =
         Arrays.stream(classPath.split(File.pathSeparator))
             .filter(jar -> Path.of(jar).getFileName().toString().startsWith("jackson-"))
             .toList();
-    assertEquals(older.size(), newer.size(), older::toString);
+    assertEquals(own.size(), other.size(), own::toString);
     return Stream.concat(
-            newer.stream(),
-            Arrays.stream(classPath.split(File.pathSeparator)).filter(jar -> !older.contains(jar)))
+            other.stream(),
+            Arrays.stream(classPath.split(File.pathSeparator)).filter(jar -> !own.contains(jar)))
         .collect(Collectors.joining(File.pathSeparator));
   }
 
