@@ -13,14 +13,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
 class AttackTest {
+  /** Less with TLS, whose ciphers are slow without the second compiler. */
   @ParameterizedTest
-  @ValueSource(strings = {"secret", "tls"})
+  @ValueSource(strings = {"secret --moves 1000", "tls --moves 400 --hoarders 20"})
   void a_hostile_client_ends_no_node_moves_no_controller_and_gets_no_record(
       String security, @TempDir Path dir) throws Exception {
     // The timeouts are long, so that other tests on the same machine cause no election.
     String arguments =
         """
-        bench attack --security %s --moves 1000 --warmup 2 --seconds 1 --partitions 3 --json
+        bench attack --security %s --warmup 2 --seconds 1 --partitions 3 --json
         --node-option=-XX:+UseSerialGC --node-option=-XX:TieredStopAtLevel=1
         --node-option=-Dtidemark.controller.fetch-timeout=10s
         --node-option=-Dtidemark.controller.session-timeout=10s

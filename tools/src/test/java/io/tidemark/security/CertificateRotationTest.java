@@ -66,7 +66,7 @@ class CertificateRotationTest {
 
       try {
         long serial = security.issueCertificates();
-        awaitSerial(cluster, security.tlsOf(ClusterSecurity.GUEST), serial);
+        awaitSerial(cluster, security.tlsOf(ClusterSecurity.NODE), serial);
       } finally {
         rotated.complete(null);
       }

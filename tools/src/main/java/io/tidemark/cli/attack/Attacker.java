@@ -31,9 +31,6 @@ public final class Attacker implements AutoCloseable {
   private static final int HELD_CONNECTIONS = 3_000;
   private static final int SOURCES = 20;
 
-  /** So many of the largest frames exceed a heap of 256 MB. */
-  private static final int HOARDERS = 140;
-
   private interface Move {
     void against(int node) throws IOException;
   }
@@ -84,9 +81,13 @@ public final class Attacker implements AutoCloseable {
     attempt(moves.get(random.nextInt(moves.size())), anyNode());
   }
 
-  /** Tries to exhaust the memory and the connections of one node, as fast as it can. */
-  public void flood(int node) {
-    for (int i = 0; i < HOARDERS; i++) {
+  /**
+   * Tries to exhaust the memory and the connections of one node, as fast as it can.
+   *
+   * @param hoarders connections that send the largest frame without its end
+   */
+  public void flood(int node, int hoarders) {
+    for (int i = 0; i < hoarders; i++) {
       attempt(
           it -> login(it).send(ByteBuffer.allocate(MAX_FRAME - 1).putInt(MAX_FRAME).array()), node);
     }

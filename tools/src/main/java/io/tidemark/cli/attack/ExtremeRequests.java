@@ -1,8 +1,8 @@
 package io.tidemark.cli.attack;
 
-import io.tidemark.protocol.ControllerRequest.CreateGroupsTopic;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.wire.BrokerMessage;
@@ -35,7 +35,7 @@ final class ExtremeRequests {
           Long.MIN_VALUE,
           Long.MAX_VALUE);
   private static final List<String> TEXTS =
-      List.of("", Victim.FORBIDDEN, CreateGroupsTopic.NAME, "*", "../%s\n\0", "x".repeat(3_000));
+      List.of("", Victim.FORBIDDEN, TopicName.GROUPS, "*", "../%s\n\0", "x".repeat(3_000));
 
   private final Random random;
   private final Victim victim;

@@ -54,6 +54,12 @@ final class AttackCommand implements Callable<Integer> {
       description = "Hostile connections and frames a second (default: ${DEFAULT-VALUE}).")
   private int moves = 200;
 
+  @Option(
+      names = "--hoarders",
+      paramLabel = "N",
+      description = "Connections that leave 2 MiB unfinished (default: ${DEFAULT-VALUE}).")
+  private int hoarders = 140;
+
   @Option(names = "--seed", description = "Of the attacker's choices (default: a new one).")
   private long seed = System.nanoTime();
 
@@ -106,7 +112,7 @@ final class AttackCommand implements Callable<Integer> {
     Figures figures = new Figures();
     try (Attacker attacker = new Attacker(victim, seed)) {
       bench.progress().say("flooding node " + before.controllerId() + " with seed " + seed);
-      attacker.flood(before.controllerId());
+      attacker.flood(before.controllerId(), hoarders);
       // A new client gets in, although the attacker has closed no connection.
       await(
           TidemarkClient.connect(

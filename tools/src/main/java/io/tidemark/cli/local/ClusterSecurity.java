@@ -20,7 +20,9 @@ public final class ClusterSecurity {
   /** A client that may connect, and has no ACL at first. */
   public static final String GUEST = "guest";
 
-  private static final String NODE = "node";
+  /** The name of the nodes' own keys. */
+  public static final String NODE = "node";
+
   private static final String PATH = "tidemark.security.";
 
   /** How nodes and clients authenticate. */
