@@ -35,8 +35,8 @@ class RollingMigrationTest {
   private static final String FROM_AKKA = "tidemark-from-akka.conf";
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
-  /** The command of each node's next start. */
-  private final Map<Integer, List<String>> commands = new HashMap<>();
+  /** The JVM options of each node's next start. */
+  private final Map<Integer, List<String>> nextOptions = new HashMap<>();
 
   private AccountStore store;
   private ProcessCluster cluster;
@@ -47,13 +47,14 @@ class RollingMigrationTest {
   void a_cluster_changes_from_akka_to_pekko_and_back_and_nothing_is_lost_or_doubled()
       throws Exception {
     Path dir = Files.createTempDirectory(Path.of("target"), "migration").toAbsolutePath();
-    var launch = new NodeProcesses.Launch(List.of(), Main.class, commands::get);
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var launch = new NodeProcesses.Launch(List.of(java), Main.class, nextOptions::get);
     NodeProcesses nodes = new NodeProcesses(dir, NODES.size(), launch);
     try (AccountStore opened = new AccountStore()) {
       store = opened;
       List<String> akka = onAkka();
       List<String> pekko = onPekko(dir);
-      NODES.forEach(id -> commands.put(id, akka));
+      NODES.forEach(id -> nextOptions.put(id, akka));
       start(nodes);
 
       restartAll(pekko);
@@ -77,20 +78,19 @@ class RollingMigrationTest {
   private List<String> onAkka() {
     String path = System.getProperty(AKKA_PATH);
     assertTrue(path != null, AKKA_PATH + " is not set. Run: editions/pekko/check migration");
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    List<String> command =
-        List.of(java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", path);
-    return withAccounts(command, "akka", "-Dconfig.resource=accounts.conf");
+    List<String> options = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", path);
+    return withAccounts(options, "akka", "-Dconfig.resource=accounts.conf");
   }
 
   private List<String> onPekko(Path dir) throws Exception {
     String settings = "include classpath(\"accounts.conf\")\ninclude classpath(\"%s\")\n";
     Path file = Files.writeString(dir.resolve("application.conf"), settings.formatted(FROM_AKKA));
-    return withAccounts(ForkedJava.production(), "pekko", "-Dconfig.file=" + file);
+    List<String> java = ForkedJava.production();
+    return withAccounts(java.subList(1, java.size()), "pekko", "-Dconfig.file=" + file);
   }
 
-  private List<String> withAccounts(List<String> java, String prefix, String settings) {
-    List<String> all = new ArrayList<>(java);
+  private List<String> withAccounts(List<String> jvm, String prefix, String settings) {
+    List<String> all = new ArrayList<>(jvm);
     all.addAll(List.of("-Xmx256m", settings, "-D" + Accounts.STORE + "=" + store.port()));
     all.add("-D" + prefix + ".cluster.downing-provider-class=io.tidemark.entities.EntityFailover");
     all.add("-D" + prefix + ".cluster.sharding.rebalance-interval=1s");
@@ -123,14 +123,14 @@ class RollingMigrationTest {
     }
   }
 
-  private void restartAll(List<String> command) throws Exception {
+  private void restartAll(List<String> options) throws Exception {
     for (int id : NODES) {
       accounts.mark(cluster.nodes().addresses().get(id - 1)).forEach(store::replaced);
       cluster.nodes().stop(id);
       await(
           "the entities of node " + id,
           () -> Arrays.stream(accounts.backAt()).allMatch(at -> at != 0));
-      commands.put(id, command);
+      nextOptions.put(id, options);
       cluster.nodes().start(id);
       awaitAllWorking();
     }
