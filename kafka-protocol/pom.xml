@@ -16,6 +16,11 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication-actors</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.google.re2j</groupId>
+      <artifactId>re2j</artifactId>
+      <version>1.8</version>
+    </dependency>
     <!-- In this module's jar, under other names: optional, so that nobody else gets it. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>

@@ -8,12 +8,14 @@ import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.group.GroupRequests;
 import io.tidemark.protocol.Access;
-import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.request.Caller;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
@@ -22,7 +24,10 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
 
-/** Which broker coordinates a group: the leader of the group's partition of the internal topic. */
+/**
+ * Which broker coordinates a group or a transactional id: the leader of its partition of the
+ * internal topic.
+ */
 final class CoordinatorRequests {
   private final BrokerApi broker;
 
@@ -31,12 +36,12 @@ final class CoordinatorRequests {
   }
 
   void answer(FindCoordinatorRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    boolean isGroup = request.data().keyType() == CoordinatorType.GROUP.id();
+
     boolean isBatch = request.version() >= FindCoordinatorRequest.MIN_BATCHED_VERSION;
     FindCoordinatorResponseData response = new FindCoordinatorResponseData();
     List<String> keys = isBatch ? request.data().coordinatorKeys() : List.of(request.data().key());
     for (String key : keys) {
-      Coordinator found = isGroup ? find(key, caller) : noTransactions();
+      Coordinator found = find(request.data().keyType(), key, caller);
       if (isBatch) {
         response.coordinators().add(found.setKey(key));
       } else {
@@ -51,33 +56,50 @@ final class CoordinatorRequests {
     answer.accept(new FindCoordinatorResponse(response));
   }
 
-  private Coordinator find(String groupId, Caller caller) {
-    if (!broker.allows(caller, Access.group(Operation.DESCRIBE, groupId))) {
+  private Coordinator find(byte type, String key, Caller caller) {
+    if (type == CoordinatorType.GROUP.id()) {
+      return find(
+          caller,
+          Access.group(Operation.DESCRIBE, key),
+          TopicName.GROUPS,
+          all -> GroupRequests.partitionOf(key, all));
+    }
+    if (type != CoordinatorType.TRANSACTION.id()) {
       return failed(
-          Errors.GROUP_AUTHORIZATION_FAILED, "this client is not authorized for the group");
+          Errors.INVALID_REQUEST, "only consumer groups and transactions have coordinators");
+    }
+    if (!TransactionCalls.isValid(key)) {
+      return failed(
+          Errors.INVALID_REQUEST,
+          "transactional.id must have 1 to %d characters"
+              .formatted(TransactionalProducer.MAX_ID_LENGTH));
+    }
+    TransactionRequest any = new TransactionRequest.DescribeTransaction(key);
+    return find(caller, any.access(), TopicName.TRANSACTIONS, any::partitionOf);
+  }
+
+  private Coordinator find(
+      Caller caller, Access access, String internalTopic, IntUnaryOperator partitionOf) {
+    if (!broker.allows(caller, access)) {
+      return failed(
+          Errors.forCode(access.denied().code()), "this client is not authorized to " + access);
     }
     MetadataImage image = broker.image();
-    Topic topic = image.topicsByName().get(TopicName.GROUPS);
+    Topic topic = image.topicsByName().get(internalTopic);
     if (topic == null) {
-      // The broker creates the topic when it is asked for a group; the client tries again.
-      broker.group(caller, new FetchOffsets(groupId), ignored -> {});
-      return failed(Errors.COORDINATOR_NOT_AVAILABLE, "the topic of the groups is being created");
+      // Describing an internal topic creates it; the client tries again.
+      broker.describeTopic(caller, internalTopic, ignored -> {});
+      return failed(Errors.COORDINATOR_NOT_AVAILABLE, internalTopic + " is being created");
     }
-    int partition = GroupRequests.partitionOf(groupId, topic.partitions());
+    int partition = partitionOf.applyAsInt(topic.partitions());
     PartitionState state = image.partition(new PartitionId(topic.id(), partition));
     Broker leader = image.brokers().get(state.leader());
     return leader == null || leader.kafkaAddress().isEmpty()
-        ? failed(Errors.COORDINATOR_NOT_AVAILABLE, "the group has no coordinator at the moment")
+        ? failed(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment")
         : new Coordinator()
             .setNodeId(leader.id())
             .setHost(Topics.hostOf(leader))
             .setPort(Topics.portOf(leader));
-  }
-
-  private static Coordinator noTransactions() {
-    return failed(
-        Errors.INVALID_REQUEST,
-        "Tidemark has no transactions yet: remove transactional.id from the producer's settings");
   }
 
   private static Coordinator failed(Errors error, String message) {

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
@@ -74,6 +75,10 @@ final class FetchRequests {
    */
   record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData response) {}
 
+  static IsolationLevel isolationOf(byte level) {
+    return level == 0 ? IsolationLevel.READ_UNCOMMITTED : IsolationLevel.READ_COMMITTED;
+  }
+
   private static PartitionData empty(int partition) {
     return new PartitionData()
         .setPartitionIndex(partition)
@@ -88,6 +93,14 @@ final class FetchRequests {
         .setHighWatermark(fetched.highWatermark())
         .setLastStableOffset(fetched.lastStableOffset())
         .setLogStartOffset(fetched.logStartOffset())
+        .setAbortedTransactions(
+            fetched.abortedTransactions().stream()
+                .map(
+                    it ->
+                        new FetchResponseData.AbortedTransaction()
+                            .setProducerId(it.producerId())
+                            .setFirstOffset(it.firstOffset()))
+                .toList())
         .setPreferredReadReplica(fetched.preferredReadReplica())
         .setRecords(MemoryRecords.readableRecords(fetched.records()));
     if (version < LEADER_VERSION) {

@@ -150,7 +150,8 @@ final class FetchRound {
             -1,
             Math.max(1, largest),
             -1,
-            request.rackId()),
+            request.rackId(),
+            FetchRequests.isolationOf(request.isolationLevel())),
         fetched -> {
           FetchRequests.put(fetched, version, fetch.response());
           found += fetched.records().remaining();

@@ -3,16 +3,23 @@ package io.tidemark.kafka;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
+import io.tidemark.protocol.TransactionRequest.InitProducer;
+import io.tidemark.protocol.TransactionResponse.Accepted;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.request.Caller;
+import java.util.UUID;
 import java.util.function.Consumer;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.InitProducerIdRequest;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
 
-/** Gives idempotent producers their ids. */
+/** Gives idempotent and transactional producers their ids. */
 final class InitProducerIdRequests {
+  private static final int FENCED_VERSION = 4;
+
   private final BrokerApi broker;
 
   InitProducerIdRequests(BrokerApi broker) {
@@ -20,13 +27,11 @@ final class InitProducerIdRequests {
   }
 
   void answer(InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    InitProducerIdResponseData response = new InitProducerIdResponseData();
     if (request.data().transactionalId() != null) {
-      // There are no transactions.
-      response.setErrorCode(Errors.INVALID_REQUEST.code());
-      answer.accept(new InitProducerIdResponse(response));
+      initTransactions(request, caller, answer);
       return;
     }
+    InitProducerIdResponseData response = new InitProducerIdResponseData();
     broker.control(
         caller,
         new ControllerRequest.InitProducerId(),
@@ -38,5 +43,41 @@ final class InitProducerIdRequests {
           }
           answer.accept(new InitProducerIdResponse(response));
         });
+  }
+
+  private void initTransactions(
+      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    InitProducerIdRequestData data = request.data();
+    if (!TransactionCalls.isValid(data.transactionalId())
+        || data.enable2Pc()
+        || data.keepPreparedTxn()) {
+      answer.accept(request.getErrorResponse(Errors.INVALID_REQUEST.exception()));
+      return;
+    }
+    var producer =
+        new TransactionalProducer(
+            data.transactionalId(), data.producerId(), data.producerEpoch(), false);
+    // Kafka's request does not identify the instance, so a repetition takes over once more.
+    var init =
+        new InitProducer(
+            producer,
+            data.transactionTimeoutMs(),
+            UUID.randomUUID(),
+            "a Kafka client at " + caller.host());
+    new TransactionCalls(broker)
+        .ask(
+            caller,
+            init,
+            given -> {
+              var response =
+                  new InitProducerIdResponseData()
+                      .setErrorCode(
+                          TransactionCalls.codeOf(
+                              given.error(), request.version() >= FENCED_VERSION));
+              if (given instanceof Accepted id) {
+                response.setProducerId(id.producerId()).setProducerEpoch(id.producerEpoch());
+              }
+              answer.accept(new InitProducerIdResponse(response));
+            });
   }
 }

@@ -43,7 +43,16 @@ final class ListOffsetsRequests {
           partition.setErrorCode(error.code());
           answers.answered();
         } else {
-          ask(caller, id, each, position, partition, answers);
+          ask(
+              caller,
+              new io.tidemark.protocol.ListOffsetsRequest(
+                  id,
+                  each.currentLeaderEpoch(),
+                  position,
+                  Math.max(0, each.timestamp()),
+                  FetchRequests.isolationOf(request.data().isolationLevel())),
+              partition,
+              answers);
         }
       }
     }
@@ -51,15 +60,12 @@ final class ListOffsetsRequests {
 
   private void ask(
       Caller caller,
-      PartitionId id,
-      ListOffsetsPartition asked,
-      Position position,
+      io.tidemark.protocol.ListOffsetsRequest request,
       ListOffsetsPartitionResponse response,
       Countdown answers) {
     broker.ask(
         caller,
-        new io.tidemark.protocol.ListOffsetsRequest(
-            id, asked.currentLeaderEpoch(), position, Math.max(0, asked.timestamp())),
+        request,
         found -> {
           response
               .setErrorCode(KafkaErrors.codeOf(found.error()))

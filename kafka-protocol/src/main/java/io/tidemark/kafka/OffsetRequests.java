@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -39,7 +40,7 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
 /** Commits the offsets of groups, and tells them. */
 final class OffsetRequests {
   /** As in Kafka's {@code offset.metadata.max.bytes}. */
-  private static final int MAX_METADATA_LENGTH = 4_096;
+  static final int MAX_METADATA_LENGTH = 4_096;
 
   private final BrokerApi broker;
   private final GroupCalls groups;
@@ -153,6 +154,9 @@ final class OffsetRequests {
           offsets -> {
             if (offsets instanceof OffsetsFetched fetched) {
               put(group, fetched.offsets(), response);
+              if (request.requireStable()) {
+                hide(Set.copyOf(fetched.unstable()), response);
+              }
             } else {
               response.setErrorCode(KafkaErrors.codeOf(offsets.error()));
             }
@@ -193,6 +197,19 @@ final class OffsetRequests {
       for (int index : topic.partitionIndexes()) {
         PartitionId id = known.partition(topic.name(), topic.topicId(), index);
         answered.partitions().add(partition(index, byPartition.get(id)));
+      }
+    }
+  }
+
+  /** The client asks again for offsets that an open transaction may still change (KIP-447). */
+  private void hide(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
+    Topics known = new Topics(broker.image());
+    for (OffsetFetchResponseTopics topic : response.topics()) {
+      for (OffsetFetchResponsePartitions each : topic.partitions()) {
+        PartitionId id = known.partition(topic.name(), topic.topicId(), each.partitionIndex());
+        if (id != null && unstable.contains(id)) {
+          each.setCommittedOffset(-1).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+        }
       }
     }
   }

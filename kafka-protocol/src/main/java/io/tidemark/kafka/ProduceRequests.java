@@ -6,6 +6,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.request.Caller;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -36,7 +37,13 @@ final class ProduceRequests {
   /** From this one on, clients hear of the leader (KIP-951). */
   private static final int LEADER_VERSION = 10;
 
+  /** From this one on, the leader adds its partition to the transaction (KIP-890). */
+  private static final int BROKER_ADDS_VERSION = 12;
+
+  private static final int HEADER_BYTES = 61;
   private static final int ATTRIBUTES = 21;
+  private static final int PRODUCER_ID = 43;
+  private static final int PRODUCER_EPOCH = 51;
   private static final int TRANSACTIONAL = 0x10;
 
   private final BrokerApi broker;
@@ -96,7 +103,7 @@ final class ProduceRequests {
         answered.partitionResponses().add(partition);
         PartitionId id = topics.partition(topic.name(), topic.topicId(), each.index());
         ByteBuffer batch = ((MemoryRecords) each.records()).buffer();
-        Errors error = id == null ? Topics.unknown(topic.name()) : refusal(request, batch);
+        Errors error = id == null ? Topics.unknown(topic.name()) : refusal(request);
         writes.add(new Write(id, batch, error, partition));
       }
     }
@@ -111,7 +118,11 @@ final class ProduceRequests {
       broker.ask(
           caller,
           new io.tidemark.protocol.ProduceRequest(
-              write.partition(), -1, acksOf(request), write.batch()),
+              write.partition(),
+              -1,
+              acksOf(request),
+              write.batch(),
+              transactionOf(request, write.batch())),
           written -> {
             put(written, request.version(), write.response());
             answers.answered();
@@ -119,15 +130,31 @@ final class ProduceRequests {
     }
   }
 
-  private static Errors refusal(ProduceRequest request, ByteBuffer batch) {
+  private static Errors refusal(ProduceRequest request) {
     if (request.acks() < -1 || request.acks() > 1) {
       return Errors.INVALID_REQUIRED_ACKS;
     }
-    boolean isTransactional =
-        request.transactionalId() != null
-            || (batch.remaining() > ATTRIBUTES + 1
-                && (batch.getShort(batch.position() + ATTRIBUTES) & TRANSACTIONAL) != 0);
-    return isTransactional ? Errors.INVALID_TXN_STATE : Errors.NONE;
+    String id = request.transactionalId();
+    return id == null || id.isEmpty() || TransactionCalls.isValid(id)
+        ? Errors.NONE
+        : Errors.INVALID_REQUEST;
+  }
+
+  /** Null outside a transaction. The leader checks the batch, and that it matches. */
+  private static TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
+    String id = request.transactionalId();
+    int at = batch.position();
+    if (id == null
+        || id.isEmpty()
+        || batch.remaining() < HEADER_BYTES
+        || (batch.getShort(at + ATTRIBUTES) & TRANSACTIONAL) == 0) {
+      return null;
+    }
+    return new TransactionalProducer(
+        id,
+        batch.getLong(at + PRODUCER_ID),
+        batch.getShort(at + PRODUCER_EPOCH),
+        request.version() < BROKER_ADDS_VERSION);
   }
 
   private static Acks acksOf(ProduceRequest request) {

@@ -12,6 +12,8 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.KafkaChannel;
 import org.apache.kafka.common.network.ListenerName;
@@ -19,12 +21,17 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
+import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.CreateAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsRequest;
 import org.apache.kafka.common.requests.DescribeAclsRequest;
+import org.apache.kafka.common.requests.DescribeProducersRequest;
+import org.apache.kafka.common.requests.DescribeTransactionsRequest;
+import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
@@ -32,6 +39,7 @@ import org.apache.kafka.common.requests.InitProducerIdRequest;
 import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.apache.kafka.common.requests.LeaveGroupRequest;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListTransactionsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
@@ -40,6 +48,8 @@ import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SyncGroupRequest;
+import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +91,7 @@ final class RequestRouter {
         OffsetsForLeaderEpochRequest.class,
         new EpochRequests(broker)::answer);
     addGroups(broker);
+    addTransactions(brokerId, broker);
     AclRequests acls = new AclRequests(broker);
     add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
     add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
@@ -111,6 +122,26 @@ final class RequestRouter {
         new ConsumerHeartbeats(broker, members)::answer);
     add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::commit);
     add(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::fetch);
+    add(
+        ApiKeys.TXN_OFFSET_COMMIT,
+        TxnOffsetCommitRequest.class,
+        new TxnOffsetCommits(broker, members)::answer);
+  }
+
+  private void addTransactions(int brokerId, BrokerApi broker) {
+    var transactions = new TransactionRequests(broker);
+    var listings = new TransactionListings(brokerId, broker);
+    var hanging = new HangingTransactions(broker);
+    add(
+        ApiKeys.ADD_PARTITIONS_TO_TXN,
+        AddPartitionsToTxnRequest.class,
+        transactions::addPartitions);
+    add(ApiKeys.ADD_OFFSETS_TO_TXN, AddOffsetsToTxnRequest.class, transactions::addOffsets);
+    add(ApiKeys.END_TXN, EndTxnRequest.class, transactions::end);
+    add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::list);
+    add(ApiKeys.DESCRIBE_TRANSACTIONS, DescribeTransactionsRequest.class, listings::describe);
+    add(ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequest.class, hanging::describeProducers);
+    add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::abort);
   }
 
   private <T extends AbstractRequest> void add(ApiKeys api, Class<T> type, Handler<T> handler) {
@@ -124,7 +155,10 @@ final class RequestRouter {
     return new ApiVersion()
         .setApiKey(api.id)
         .setMinVersion(oldest)
-        .setMaxVersion(api.latestVersion());
+        .setMaxVersion(
+            api == ApiKeys.ADD_PARTITIONS_TO_TXN
+                ? TransactionRequests.LAST_CLIENT_VERSION
+                : api.latestVersion(false));
   }
 
   /**
@@ -189,6 +223,21 @@ final class RequestRouter {
    * @param asked the same for all versions of the question
    */
   ApiVersionsResponse versions(short asked) {
-    return new ApiVersionsResponse(new ApiVersionsResponseData().setApiKeys(versions.duplicate()));
+    var response =
+        new ApiVersionsResponseData().setApiKeys(versions.duplicate()).setFinalizedFeaturesEpoch(0);
+    // With this feature, producers use the protocol of KIP-890.
+    String feature = "transaction.version";
+    short level = 2;
+    response
+        .supportedFeatures()
+        .add(new SupportedFeatureKey().setName(feature).setMinVersion(level).setMaxVersion(level));
+    response
+        .finalizedFeatures()
+        .add(
+            new FinalizedFeatureKey()
+                .setName(feature)
+                .setMinVersionLevel(level)
+                .setMaxVersionLevel(level));
+    return new ApiVersionsResponse(response);
   }
 }
