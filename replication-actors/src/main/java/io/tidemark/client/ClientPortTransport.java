@@ -30,6 +30,7 @@ final class ClientPortTransport implements BrokerTransport {
   private final Connections connections;
   private final Executor blocking;
   private final Executor answers;
+  private final PendingAsks pending = new PendingAsks();
   private final Map<String, BrokerConnection> brokers = new ConcurrentHashMap<>();
 
   ClientPortTransport(ActorSystem<?> system) {
@@ -68,12 +69,13 @@ final class ClientPortTransport implements BrokerTransport {
   @Override
   public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
     boolean mayRetry = !(ask.request() instanceof ProduceRequest it && it.acks() == Acks.NONE);
-    to(address)
-        .ask(ask)
+    pending
+        .ask(to(address), ask)
         .whenComplete(
             (reply, failure) -> {
               if (failure == null) {
-                ask.replyTo().tell((ReplicaMessage.Reply) reply);
+                ReplicaResponse response = ((ReplicaMessage.Reply) reply).response();
+                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response));
               } else if (mayRetry) {
                 ReplicaResponse refusal =
                     ask.request().refused(ErrorCode.REQUEST_TIMED_OUT, lost(address, failure));

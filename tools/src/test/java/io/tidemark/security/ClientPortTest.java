@@ -34,6 +34,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.FreePorts;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.Acl;
+import io.tidemark.request.RequestCount;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.nio.file.Path;
@@ -217,15 +218,29 @@ class ClientPortTest {
   }
 
   @Test
-  void a_client_above_its_quota_waits() {
+  void a_client_above_its_quota_waits_and_does_not_spend_it_on_retries() {
     createWithRecord("limited");
     allowOnly(Acl.allow(GUEST, WRITE, TOPIC, "limited"));
-    Producer<String, String> producer = producer(guest);
+    Producer<String, String> producer =
+        Producer.create(
+            ProducerSettings.create(guest, Serializer.string(), Serializer.string())
+                .withRequestTimeout(Duration.ofMillis(50)));
+    long requests = produces();
     long before = System.nanoTime();
 
-    await(producer.send(new ProducerRecord<>("limited", "k", "x".repeat(300_000))));
-    await(producer.send(new ProducerRecord<>("limited", "k", "x")));
+    for (String value : List.of("x".repeat(300_000), "x", "x")) {
+      await(producer.send(new ProducerRecord<>("limited", "k", value)));
+    }
 
     assertTrue(System.nanoTime() - before >= Duration.ofMillis(500).toNanos());
+    // A retry and the answer can cross, once for each record.
+    assertTrue(produces() - requests <= 6, () -> produces() - requests + " requests");
+  }
+
+  private static long produces() {
+    return node.requests().stream()
+        .filter(it -> it.request().equals("Produce"))
+        .mapToLong(RequestCount::answered)
+        .sum();
   }
 }
