@@ -371,7 +371,7 @@ public class BrokerCore {
 
   /** Why this broker's replica of the partition is offline; null when it is online. */
   public String failureOf(PartitionId partition) {
-    return logs.failureOf(partition);
+    return image.isDeleted(partition) ? "its topic was deleted" : logs.failureOf(partition);
   }
 
   /** Returns whether this broker's log of the partition is damaged, and not replaced yet. */

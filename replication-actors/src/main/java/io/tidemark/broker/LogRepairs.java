@@ -87,7 +87,8 @@ final class LogRepairs {
         });
     for (PartitionId partition : List.copyOf(aside)) {
       PartitionState state = image.partition(partition);
-      if (state != null && (state.isr().contains(self) || !state.replicas().contains(self))) {
+      boolean isReplaced = state != null && (state.isr().contains(self) || !state.replicas().contains(self));
+if (isReplaced || image.isDeleted(partition)) {
         deleteAside(partition, out);
       }
     }

@@ -38,9 +38,13 @@ public enum ErrorCode {
   NOT_ENOUGH_REPLICAS(19, true),
   /** The request has an older generation than the group. */
   ILLEGAL_GENERATION(22, false),
+  /** The group's members assign their work in another way than the one that wants to join. */
+  INCONSISTENT_GROUP_PROTOCOL(23, false),
   INVALID_GROUP_ID(24, false),
   /** The group does not have this member, or removed it after a session timeout. */
   UNKNOWN_MEMBER_ID(25, false),
+  /** The member must join its group again. */
+  REBALANCE_IN_PROGRESS(27, false),
   /** The caller is not authorized. The same applies to the next two codes. */
   TOPIC_AUTHORIZATION_FAILED(29, false),
   GROUP_AUTHORIZATION_FAILED(30, false),
@@ -48,6 +52,8 @@ public enum ErrorCode {
   /** A record's timestamp is further ahead of the leader's clock than the topic allows. */
   INVALID_TIMESTAMP(32, false),
   TOPIC_ALREADY_EXISTS(36, false),
+  /** The topic cannot have this number of partitions. */
+  INVALID_PARTITIONS(37, false),
   /** The replication factor exceeds the number of brokers. */
   INVALID_REPLICATION_FACTOR(38, false),
   /**
@@ -82,6 +88,10 @@ public enum ErrorCode {
   TRANSACTION_ABORTABLE(120, false),
   /** The replica's disk cannot read data that was written to it. */
   KAFKA_STORAGE_ERROR(56, false),
+  /** The group has members; stop them first. */
+  NON_EMPTY_GROUP(68, false),
+  /** The group has neither members nor offsets. */
+  GROUP_ID_NOT_FOUND(69, false),
   /** The request has an older leader epoch than this replica. */
   FENCED_LEADER_EPOCH(74, true),
   /** The request has a newer leader epoch than this replica, which will soon receive it. */
@@ -93,10 +103,18 @@ public enum ErrorCode {
    * epoch, or some replicas that might have become leader have not confirmed that it still leads.
    */
   OFFSET_NOT_AVAILABLE(78, true),
+  /** The partition's first replica is not in sync. */
+  PREFERRED_LEADER_NOT_AVAILABLE(80, false),
   /** The group or the coordinator already has the maximum number of members. */
   GROUP_MAX_SIZE_REACHED(81, false),
+  /** A newer static member has the same instance ID. */
+  FENCED_INSTANCE_ID(82, false),
+  /** No replica of the partition runs. */
+  ELIGIBLE_LEADERS_NOT_AVAILABLE(83, false),
   /** There is no reassignment to cancel. */
   NO_REASSIGNMENT_IN_PROGRESS(85, false),
+  /** Members of the group still read the topic. */
+  GROUP_SUBSCRIBED_TO_TOPIC(86, false),
   /** The directory ID or the voter set in the request does not match this quorum. */
   INCONSISTENT_VOTER_SET(94, false),
   /** An AlterPartition request has an outdated partition epoch. */

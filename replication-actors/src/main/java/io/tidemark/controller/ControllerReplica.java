@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -206,7 +207,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (active && ask.request() instanceof ControllerRequest.RemoveVoter remove) {
       VoterChange change = new VoterChange.Remove(remove.brokerId());
       run(new QuorumInput.VoterChangeRequested(token, change));
-    } else {
+    } else if (quorum.isLeader() && ask.request() instanceof ControllerRequest.DescribeQuorum) {
+pendingRequests.answer(token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
+} else {
       control(new ControllerInput.Requested(token, ask.request()));
     }
     return this;

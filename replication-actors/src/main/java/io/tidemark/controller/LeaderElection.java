@@ -105,8 +105,10 @@ public final class LeaderElection {
   /** The live replicas that may lead in an unclean election, when no complete replica is alive. */
   List<Integer> uncleanCandidates(PartitionState state) {
     boolean wanted = config.uncleanLeaderElection() && state.leader() == PartitionState.NO_LEADER;
-    return wanted ? inOrder(state.replicas(), this::eligible) : List.of();
-  }
+    return wanted ? liveReplicas(state) : List.of();
+}
+
+List<Integer> liveReplicas(PartitionState state) { return inOrder(state.replicas(), this::eligible); }
 
   /**
    * Elects this leader uncleanly. From then on, its log is the partition's history, even if records

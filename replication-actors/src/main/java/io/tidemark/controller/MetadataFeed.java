@@ -46,7 +46,8 @@ final class MetadataFeed {
         }
       }
     }
-    return new MetadataChange(image, next, partitions);
+    partitions.removeIf(next::isDeleted);
+return new MetadataChange(image, next, partitions);
   }
 
   /** Control batches only mark the start of an epoch. */

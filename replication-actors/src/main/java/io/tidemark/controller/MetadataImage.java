@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import org.pcollections.OrderedPSet;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
@@ -40,6 +41,7 @@ import org.pcollections.TreePMap;
  * @param assignments the partitions with a replica on each broker
  * @param nextProducerId all IDs below it are already assigned
  * @param acls the access rules
+ * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes their logs when it returns
  */
 public record MetadataImage(
     long nextOffset,
@@ -50,7 +52,9 @@ public record MetadataImage(
     PMap<PartitionId, PartitionState> partitions,
     PMap<Integer, PSet<PartitionId>> assignments,
     long nextProducerId,
-    Acls acls) {
+    Acls acls, PSet<UUID> deletedTopics) {
+static final int MAX_DELETED_TOPICS = 10_000;
+
 
   public static final MetadataImage EMPTY =
       new MetadataImage(
@@ -62,7 +66,7 @@ public record MetadataImage(
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           0,
-          Acls.NONE);
+          Acls.NONE, OrderedPSet.empty());
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
@@ -100,7 +104,12 @@ public record MetadataImage(
     } else if (record instanceof TopicCreated r) {
       require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
       require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
-      draft.put(new Topic(r.name(), r.topicId(), 0, r.configs(), TopicConfig.parse(r.configs())));
+      draft.put(Topic.of(r));
+} else if (record instanceof MetadataRecord.TopicConfigured r) {
+require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+draft.put(topicsById.get(r.topicId()).withConfigs(r.configs()));
+} else if (record instanceof MetadataRecord.TopicDeleted r) {
+draft.delete(r.topicId());
     } else if (record instanceof PartitionChanged r) {
       draft.put(r.partition(), r.state());
     } else if (record instanceof ProducerIdsGiven r) {
@@ -113,7 +122,10 @@ public record MetadataImage(
     return draft.image(offset + 1);
   }
 
-  /** The state of a partition; null when it does not exist. */
+  /** Returns whether the partition's topic is known to be deleted. */
+public boolean isDeleted(PartitionId partition) { return deletedTopics.contains(partition.topicId()); }
+
+/** The state of a partition; null when it does not exist. */
   public PartitionState partition(PartitionId partition) {
     return partitions.get(partition);
   }
@@ -219,6 +231,7 @@ public record MetadataImage(
     private PMap<Integer, PSet<PartitionId>> assignments;
     private long nextProducerId;
     private Acls acls;
+private PSet<UUID> deletedTopics;
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;
@@ -229,6 +242,7 @@ public record MetadataImage(
       assignments = image.assignments;
       nextProducerId = image.nextProducerId;
       acls = image.acls;
+deletedTopics = image.deletedTopics;
     }
 
     private void put(Topic topic) {
@@ -252,7 +266,21 @@ public record MetadataImage(
       partitions = partitions.plus(id, next);
     }
 
-    private PSet<PartitionId> on(int broker) {
+    private void delete(UUID topicId) {
+deletedTopics = deletedTopics.plus(topicId);
+if (deletedTopics.size() > MAX_DELETED_TOPICS) { deletedTopics = deletedTopics.minus(deletedTopics.iterator().next()); }
+Topic topic = topicsById.get(topicId);
+if (topic == null) { return; }
+topicsByName = topicsByName.minus(topic.name());
+topicsById = topicsById.minus(topicId);
+for (int i = 0; i < topic.partitions(); i++) {
+PartitionId id = new PartitionId(topicId, i);
+for (int broker : partitions.get(id).replicas()) { assignments = assignments.plus(broker, on(broker).minus(id)); }
+partitions = partitions.minus(id);
+}
+}
+
+private PSet<PartitionId> on(int broker) {
       return assignments.getOrDefault(broker, HashTreePSet.empty());
     }
 
@@ -265,8 +293,7 @@ public record MetadataImage(
           topicsById,
           partitions,
           assignments,
-          nextProducerId,
-          acls);
+          nextProducerId, acls, deletedTopics);
     }
   }
 }

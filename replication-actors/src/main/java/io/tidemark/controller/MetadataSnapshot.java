@@ -41,13 +41,14 @@ final class MetadataSnapshot {
               broker.clientPort()));
     }
     for (Topic topic : image.topicsByName().values()) {
-      records.add(new TopicCreated(topic.name(), topic.id(), topic.configs()));
+      records.add(new TopicCreated(topic.name(), topic.id(), topic.configs(), topic.defaults()));
       image
           .partitionsOf(topic.name())
           .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
     }
     image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
-    records.add(new ProducerIdsGiven(image.nextProducerId()));
+    image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
+records.add(new ProducerIdsGiven(image.nextProducerId()));
     return MetadataFeed.batchOf(records, 0);
   }
 

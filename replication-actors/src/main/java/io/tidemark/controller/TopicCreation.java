@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.protocol.ControllerResponse.Failed;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -25,10 +26,7 @@ final class TopicCreation {
    */
   static final int MAX_PARTITIONS_IN_ALL = 10_000;
 
-  /**
-   * Settings are stored as they are given, and a batch of the metadata log must fit into a message.
-   */
-  private static final int MAX_VALUE_LENGTH = 100;
+
 
   private static final int INTERNAL_REPLICAS = 3;
 
@@ -100,94 +98,31 @@ final class TopicCreation {
     if (known != null || image.topicsById().containsKey(request.topicId())) {
       return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '%s' already exists", name);
     }
-    if (request.partitions() < 1 || request.partitions() > MAX_PARTITIONS) {
-      return refuse(
-          ErrorCode.INVALID_REQUEST,
-          "topic '%s' cannot have %d partitions; allowed: 1 to %d",
-          name,
-          request.partitions(),
-          MAX_PARTITIONS);
-    }
-    if (image.partitions().size() + request.partitions() > MAX_PARTITIONS_IN_ALL) {
-      return refuse(
-          ErrorCode.INVALID_REQUEST,
-          "topic '%s' cannot have %d partitions: the limit for all topics together is %d, and %d exist already",
-          name,
-          request.partitions(),
-          MAX_PARTITIONS_IN_ALL,
-          image.partitions().size());
-    }
-    return place(request, defaults, changes);
+    if (image.deletedTopics().contains(request.topicId())) {
+// A late retry. Brokers may still have logs with this ID.
+return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
+}
+Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
+return refusal != null ? refusal : place(request, defaults, changes);
   }
 
   private static ControllerResponse place(
       CreateTopic request, Map<String, String> defaults, Changes changes) {
-    MetadataImage image = changes.image();
-    if (image.brokers().values().stream().noneMatch(Broker::eligible)) {
-      return refuse(
-          ErrorCode.LEADER_NOT_AVAILABLE,
-          "topic '%s': no broker is available for its replicas; try again",
-          request.name());
-    }
-    int brokers = image.brokers().size();
-    int replicationFactor = request.replicationFactor();
-    if (replicationFactor < 1 || replicationFactor > brokers) {
-      return refuse(
-          ErrorCode.INVALID_REPLICATION_FACTOR,
-          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of brokers, %d",
-          request.name(),
-          replicationFactor,
-          brokers);
-    }
-    if (request.configs() == null) {
+    NewPartitions partitions = new NewPartitions(request.name(), request.partitions(), request.replicationFactor(), request.assignment());
+Failed refusal = partitions.refusal(changes.image());
+if (refusal != null) { return refusal; }
+if (request.configs() == null) {
       return refuse(
           ErrorCode.INVALID_CONFIG,
           "the request to create topic '%s' has no settings",
           request.name());
     }
-    for (Map.Entry<String, String> setting : request.configs().entrySet()) {
-      if (setting.getValue() == null) {
-        return refuse(
-            ErrorCode.INVALID_CONFIG,
-            "topic '%s': setting '%s' has no value; omit the setting to use its default",
-            request.name(),
-            setting.getKey());
-      }
-      if (setting.getValue().length() > MAX_VALUE_LENGTH) {
-        return refuse(
-            ErrorCode.INVALID_CONFIG,
-            "topic '%s': the value of '%s' has more than %d characters",
-            request.name(),
-            setting.getKey(),
-            MAX_VALUE_LENGTH);
-      }
-    }
-    Map<String, String> configs = new HashMap<>(defaults);
-    configs.putAll(request.configs());
-    TopicConfig config;
-    try {
-      config = TopicConfig.parse(configs);
-    } catch (IllegalArgumentException e) {
-      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), e.getMessage());
-    }
-    changes.add(new TopicCreated(request.name(), request.topicId(), configs));
-    LeaderElection election = new LeaderElection(image.brokers(), config);
-    int partition = 0;
-    for (List<Integer> replicas : placement(request, image)) {
-      PartitionState state = election.create(replicas);
-      changes.add(new PartitionChanged(new PartitionId(request.topicId(), partition++), state));
-    }
+    String problem = TopicConfig.problemOf(request.configs());
+if (problem != null) { return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem); }
+changes.add(new TopicCreated(request.name(), request.topicId(), request.configs(), defaults));
+partitions.addTo(changes);
     return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
   }
 
-  private static List<List<Integer>> placement(CreateTopic request, MetadataImage image) {
-    ReplicaPlacement placement = new ReplicaPlacement(image.brokers().values());
-    List<Integer> preferred =
-        image.partitions().values().stream().map(state -> state.replicas().get(0)).toList();
-    int toss = Long.hashCode(request.topicId().getLeastSignificantBits());
-    int shift = Long.hashCode(request.topicId().getMostSignificantBits());
-    int replicas = request.replicationFactor();
-    int start = placement.fewestLeaderships(preferred, replicas, toss);
-    return placement.place(request.partitions(), replicas, start, shift);
-  }
+
 }

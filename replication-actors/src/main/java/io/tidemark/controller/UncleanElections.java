@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import java.util.HashSet;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerEffect.AskLogEnd;
 import io.tidemark.controller.ControllerEffect.Warn;
@@ -18,7 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Elects a leader for partitions without one, if the topic allows unclean elections. It selects the
+ * Elects a leader for partitions without one, if the topic or an operator allows it. It selects the
  * live replica with the most complete log: the highest last epoch, then the highest end offset
  * (KIP-966).
  *
@@ -34,6 +35,9 @@ final class UncleanElections {
   private final long patienceNanos;
   private final Set<PartitionId> leaderless = new LinkedHashSet<>();
   private final Map<PartitionId, Poll> polls = new HashMap<>();
+
+/** Each request of an operator is valid for one poll. */
+private final Set<PartitionId> requested = new HashSet<>();
 
   private static final class Poll {
     private final long decideAt;
@@ -66,7 +70,12 @@ final class UncleanElections {
   void noticed(MetadataRecord record) {
     if (record instanceof PartitionChanged changed) {
       noticed(changed.partition(), changed.state());
-    }
+} else if (record instanceof MetadataRecord.TopicDeleted deleted) {
+for (Set<PartitionId> each : List.of(leaderless, polls.keySet(), requested)) { each.removeIf(partition -> partition.topicId().equals(deleted.topicId())); }
+}
+}
+
+void request(PartitionId partition) { requested.add(partition);
   }
 
   private void noticed(PartitionId partition, PartitionState state) {
@@ -75,6 +84,7 @@ final class UncleanElections {
     } else {
       leaderless.remove(partition);
       polls.remove(partition);
+requested.remove(partition);
     }
   }
 
@@ -93,9 +103,10 @@ final class UncleanElections {
       PartitionId partition = next.next();
       PartitionState state = changes.image().partition(partition);
       LeaderElection election = changes.electionOf(partition);
-      List<Integer> candidates = election.uncleanCandidates(state);
+      List<Integer> candidates = requested.contains(partition) && state.leader() == PartitionState.NO_LEADER ? election.liveReplicas(state) : election.uncleanCandidates(state);
       if (candidates.isEmpty()) {
         polls.remove(partition);
+requested.remove(partition);
         continue;
       }
       asked++;
@@ -106,7 +117,8 @@ final class UncleanElections {
               end ->
                   !candidates.contains(end.getKey())
                       || epochOf(end.getKey(), changes) != end.getValue().brokerEpoch());
-      boolean all = poll.ends.keySet().containsAll(state.replicas());
+      if (now >= poll.decideAt) { requested.remove(partition); }
+boolean all = poll.ends.keySet().containsAll(state.replicas());
       if (all || (now >= poll.decideAt && !poll.ends.isEmpty())) {
         int leader = furthest(candidates, poll.ends);
         effects.add(new Warn(describe(partition, state, leader, poll.ends, changes)));

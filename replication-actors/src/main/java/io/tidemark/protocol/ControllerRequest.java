@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -27,6 +28,13 @@ import java.util.UUID;
       value = ControllerRequest.AlterPartitionReassignment.class,
       name = "alter-partition-reassignment"),
   @JsonSubTypes.Type(value = ControllerRequest.AddVoter.class, name = "add-voter"),
+  @JsonSubTypes.Type(value = ControllerRequest.DeleteTopic.class, name = "delete-topic"),
+  @JsonSubTypes.Type(value = ControllerRequest.CreatePartitions.class, name = "create-partitions"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterTopicConfigs.class, name = "alter-topic-configs"),
+  @JsonSubTypes.Type(value = ControllerRequest.DescribeTopicConfigs.class, name = "describe-topic-configs"),
+  @JsonSubTypes.Type(value = ControllerRequest.ElectLeader.class, name = "elect-leader"),
+  @JsonSubTypes.Type(value = ControllerRequest.DrainBroker.class, name = "drain-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.DescribeQuorum.class, name = "describe-quorum"),
   @JsonSubTypes.Type(value = ControllerRequest.RemoveVoter.class, name = "remove-voter"),
   @JsonSubTypes.Type(value = ControllerRequest.InitProducerId.class, name = "init-producer-id"),
   @JsonSubTypes.Type(value = ControllerRequest.AlterAcls.class, name = "alter-acls"),
@@ -36,6 +44,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
   /** The operation to authorize. */
   Access access();
+
+/** Returns whether the controller only checks the request, and changes nothing. */
+default boolean validateOnly() { return false; }
 
   @Override
   default ControllerResponse refused(ErrorCode error, String reason) {
@@ -164,10 +175,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     retry by it
    * @param replicationFactor from 1
    * @param configs settings of the topic by name, see {@code TopicConfig}
-   */
-  record CreateTopic(
-      UUID topicId, String name, int partitions, int replicationFactor, Map<String, String> configs)
-      implements ControllerRequest {
+   * @param assignment the replicas of each partition; empty lets the controller choose
+*/
+record CreateTopic(UUID topicId, String name, int partitions, int replicationFactor, Map<String, String> configs, @OptionalField List<List<Integer>> assignment, @OptionalField boolean validateOnly) implements ControllerRequest {
+public CreateTopic { assignment = assignment.stream().map(List::copyOf).toList(); }
+
+/** A topic whose replicas the controller places. */
+public CreateTopic(UUID topicId, String name, int partitions, int replicationFactor, Map<String, String> configs) { this(topicId, name, partitions, replicationFactor, configs, List.of(), false); }
+
     @Override
     public Access access() {
       return Access.topic(Operation.CREATE, name);
@@ -232,7 +247,58 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
   }
 
-  /** Removes the registration of a broker that has stopped for good, and has no replicas. */
+  /** Deletes a topic. With its ID, a late retry cannot delete a newer topic of the same name. */
+record DeleteTopic(String topic, UUID topicId) implements ControllerRequest {
+public DeleteTopic { Objects.requireNonNull(topicId, "topicId"); }
+
+@Override public Access access() { return Access.topic(Operation.DELETE, topic); }
+}
+
+/** Adds partitions to a topic (KIP-195).
+ *
+ * @param count the new total
+ * @param assignment the replicas of each new partition; empty lets the controller choose
+ */
+record CreatePartitions(String topic, int count, List<List<Integer>> assignment, boolean validateOnly) implements ControllerRequest {
+public CreatePartitions { assignment = assignment.stream().map(List::copyOf).toList(); }
+
+@Override public Access access() { return Access.topic(Operation.ALTER, topic); }
+}
+
+/** Changes settings of a topic (KIP-339).
+ *
+ * @param reset settings that get their defaults again, unless they are also in {@code set}
+ */
+record AlterTopicConfigs(String topic, Map<String, String> set, List<String> reset, boolean validateOnly) implements ControllerRequest {
+public AlterTopicConfigs { set = Map.copyOf(set); reset = List.copyOf(reset); }
+
+@Override public Access access() { return Access.topic(Operation.ALTER_CONFIGS, topic); }
+}
+
+/** Requests the settings of a topic. */
+record DescribeTopicConfigs(String topic) implements ControllerRequest {
+@Override public Access access() { return Access.topic(Operation.DESCRIBE_CONFIGS, topic); }
+}
+
+/** Elects a partition's leader (KIP-460). It also succeeds when no election is needed.
+ *
+ * @param unclean true gives a partition without a leader any live replica; false elects the first replica
+ */
+record ElectLeader(String topic, int partition, boolean unclean) implements ControllerRequest {
+@Override public Access access() { return Access.cluster(Operation.ALTER); }
+}
+
+/** Starts to move all replicas of a broker to other brokers. */
+record DrainBroker(int brokerId) implements ControllerRequest {
+@Override public Access access() { return Access.cluster(Operation.ALTER); }
+}
+
+/** Requests the state of the controller quorum. */
+record DescribeQuorum() implements ControllerRequest {
+@Override public Access access() { return Access.cluster(Operation.DESCRIBE); }
+}
+
+/** Removes the registration of a broker that has stopped for good, and has no replicas. */
   record UnregisterBroker(int brokerId) implements ControllerRequest {
     @Override
     public Access access() {

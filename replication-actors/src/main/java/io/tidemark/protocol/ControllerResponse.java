@@ -1,5 +1,7 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.QuorumDescription;
+import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -16,6 +18,8 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerResponse.HeartbeatAnswered.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = ControllerResponse.SessionConfirmed.class, name = "session-confirmed"),
   @JsonSubTypes.Type(value = ControllerResponse.Done.class, name = "done"),
+  @JsonSubTypes.Type(value = ControllerResponse.TopicConfigs.class, name = "topic-configs"),
+  @JsonSubTypes.Type(value = ControllerResponse.QuorumDescribed.class, name = "quorum-described"),
   @JsonSubTypes.Type(value = ControllerResponse.TopicCreated.class, name = "topic-created"),
   @JsonSubTypes.Type(value = ControllerResponse.PartitionAltered.class, name = "partition-altered"),
   @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
@@ -44,7 +48,12 @@ public sealed interface ControllerResponse extends Response {
 
   record TopicCreated(ErrorCode error, UUID topicId) implements ControllerResponse {}
 
-  record PartitionAltered(ErrorCode error, PartitionId partition, PartitionState state)
+  /** The settings of a topic, with its defaults. */
+record TopicConfigs(ErrorCode error, Map<String, String> configs) implements ControllerResponse {}
+
+record QuorumDescribed(ErrorCode error, QuorumDescription quorum) implements ControllerResponse {}
+
+record PartitionAltered(ErrorCode error, PartitionId partition, PartitionState state)
       implements ControllerResponse {}
 
   record ProducerIdGiven(ErrorCode error, long producerId) implements ControllerResponse {}

@@ -1,5 +1,6 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.QuorumDescription;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
@@ -221,7 +222,9 @@ final class LeaderRole {
     appends.append(batches, core.highWatermark(), step);
   }
 
-  Voters voters() {
+  QuorumDescription describe(long now) { return QuorumReport.of(core, voters(), endOffset(), now); }
+
+Voters voters() {
     return changes.voters();
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.QuorumDescription;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.QuorumVote;
@@ -321,7 +322,10 @@ public final class QuorumCore {
     return roles.leading != null && roles.leading.isUsable();
   }
 
-  /** The durable log; null until it is recovered. */
+  /** The state of all members; only while {@link #isLeader}. */
+public QuorumDescription describe(long now) { return roles.leading.describe(now); }
+
+/** The durable log; null until it is recovered. */
   public LogState log() {
     return roles.voteStore.writer() == null ? null : roles.voteStore.writer().log();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.QuorumDescription;
 import java.util.UUID;
 
 /**
@@ -105,7 +106,12 @@ public final class FollowerProgress {
     return hasFetched() && nowNanos - lastFetchNanos <= nanos;
   }
 
-  long lastFetchNanos() {
+  /** This follower as a member of the quorum, for operators. */
+public QuorumDescription.Replica describe(int brokerId, long nowNanos) {
+return new QuorumDescription.Replica(brokerId, directoryId, endOffset, (nowNanos - lastFetchNanos) / ReplicaSettings.NANOS_PER_MS, everCaughtUp ? (nowNanos - caughtUpNanos) / ReplicaSettings.NANOS_PER_MS : -1);
+}
+
+long lastFetchNanos() {
     return lastFetchNanos;
   }
 

@@ -74,7 +74,8 @@ class MetadataRecordCodecTest {
                   List.of(2),
                   List.of(3),
                   List.of(2))),
-          new NoOperation(),
+          new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")), new MetadataRecord.TopicDeleted(ID),
+new NoOperation(),
           new ProducerIdsGiven(1_000));
 
   @Test

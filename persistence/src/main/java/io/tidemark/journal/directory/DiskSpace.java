@@ -46,6 +46,7 @@ public final class DiskSpace {
   private final long reserved;
   private final long least;
   private boolean making;
+private boolean warned;
   private volatile boolean inReserve;
   private volatile String refusal;
 
@@ -83,7 +84,7 @@ public final class DiskSpace {
       free += held;
       held = 0;
     } else if (held < reserved && isWorthReserving(free + held)) {
-      make();
+make(free);
     }
     long left = free + held - reserved;
     inReserve = left <= 0;
@@ -102,7 +103,11 @@ public final class DiskSpace {
     return free >= 2 * reserved && free <= Math.max(SCARCE * reserved, total / SCARCE_SHARE);
   }
 
-  private synchronized void make() {
+  private synchronized void make(long free) {
+if (!warned) {
+warned = true;
+LOG.warn("Disk of {} is nearly full: {} MiB are free. Topics with cleanup.policy=compact or without a retention keep every record; delete records or add space", directory, free / MIB);
+}
     if (!making) {
       making = true;
       background.execute(this::fill);
