@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.common.GroupState;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
@@ -70,7 +71,10 @@ final class Group {
    */
   long idleSinceMs = -1;
 
-  final Map<String, Member> members = new TreeMap<>();
+  /** Null unless its last members assigned the work themselves; then {@link #members} is empty. */
+ClassicGroup classic;
+
+final Map<String, Member> members = new TreeMap<>();
   final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
   final PendingOffsets pending = new PendingOffsets();
   private final Map<PartitionId, String> holders = new HashMap<>();
@@ -83,6 +87,7 @@ final class Group {
   Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
     Member member = new Member(memberId, joined, topics, sessionTimeoutMs);
     members.put(memberId, member);
+classic = null;
     idleSinceMs = -1;
     return member;
   }
@@ -95,7 +100,8 @@ final class Group {
   /** Restores the group from its record. */
   void restore(GroupRecord.GroupChanged record) {
     generation = record.generation();
-    members.clear();
+    classic = null;
+members.clear();
     holders.clear();
     for (GroupRecord.Member each : record.members()) {
       Member member = add(each.id(), each.joined(), each.topics(), each.sessionTimeoutMs());
@@ -104,7 +110,8 @@ final class Group {
     }
   }
 
-  GroupRecord.GroupChanged record(int epoch) {
+  GroupRecord record(int epoch) {
+if (classic != null) { return classic.record(epoch); }
     List<GroupRecord.Member> all = new ArrayList<>();
     for (Member member : members.values()) {
       all.add(
@@ -118,8 +125,23 @@ final class Group {
     return new GroupRecord.GroupChanged(epoch, id, generation, all);
   }
 
-  boolean isEmpty() {
-    return members.isEmpty() && offsets.isEmpty() && pending.isEmpty();
+  boolean hasMembers() { return classic == null ? !members.isEmpty() : classic.state() != GroupState.EMPTY; }
+
+GroupState state() {
+if (members.isEmpty()) { return classic == null ? GroupState.EMPTY : classic.state(); }
+return members.values().stream().allMatch(Member::isSettled) ? GroupState.STABLE : GroupState.COMPLETING_REBALANCE;
+}
+
+/** As Kafka names it; empty for a group that only stores offsets. */
+String protocolType() {
+if (classic != null) { return classic.protocolType(); }
+return generation == 0 ? "" : "consumer";
+}
+
+boolean subscribesTo(PartitionId partition) { return topicNames.containsKey(partition); }
+
+boolean isEmpty() {
+    return !hasMembers() && offsets.isEmpty() && pending.isEmpty();
   }
 
   /** Size of all members' IDs and topics in bytes. */

@@ -23,8 +23,9 @@ final class GroupListing {
     for (int entries = 0; entries < PAGE_ENTRIES && rest.hasNext(); ) {
       Group group = rest.next();
       if (!group.isEmpty()) {
-        page.add(describe(group));
-        entries += 1 + group.members.size() + group.offsets.size();
+        ListedGroup listed = describe(group);
+page.add(listed);
+        entries += 1 + listed.members().size() + group.offsets.size();
       }
     }
     return new GroupsListed(ErrorCode.NONE, page, rest.hasNext());
@@ -33,11 +34,13 @@ final class GroupListing {
   private static ListedGroup describe(Group group) {
     return new ListedGroup(
         group.id,
-        group.members.values().stream()
-            .map(it -> new ListedMember(it.id, List.copyOf(it.held)))
-            .toList(),
+        membersOf(group),
         group.offsets.values().stream()
-            .map(it -> new CommittedOffset(it.partition(), it.offset(), it.leaderEpoch()))
-            .toList());
+            .map(it -> new CommittedOffset(it.partition(), it.offset(), it.leaderEpoch())).toList(), group.state(), group.protocolType());
   }
+
+/** The coordinator cannot read which partitions the members of a classic group have. */
+static List<ListedMember> membersOf(Group group) {
+return group.classic == null ? group.members.values().stream().map(it -> new ListedMember(it.id, List.copyOf(it.held))).toList() : group.classic.members().stream().map(it -> new ListedMember(it.member().id(), List.of())).toList();
+}
 }

@@ -1,5 +1,7 @@
 package io.tidemark.group;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
@@ -7,7 +9,8 @@ import io.tidemark.protocol.GroupRequest.Heartbeat;
 
 /** Finds the partition for a group's requests, and validates requests. */
 public final class GroupRequests {
-  private static final int MAX_MEMBER_ID_LENGTH = 128;
+  private static final int MAX_ID_LENGTH = 249;
+private static final int MAX_MEMBER_ID_LENGTH = 128;
   private static final int MAX_TOPICS = 1_000;
   static final int MAX_PARTITIONS = 10_000;
 
@@ -28,7 +31,14 @@ public final class GroupRequests {
         : partitionOf(request.groupId(), partitions);
   }
 
-  /** Describes why the request is invalid; null for a valid one. */
+  /** Null when the request has a valid group ID, or needs none. */
+static GroupResponse refuseId(GroupRequest request) {
+String id = request.groupId();
+boolean mayBeEmpty = request instanceof GroupRequest.ListGroups || request instanceof GroupRequest.WriteMarker;
+return id != null && id.length() <= MAX_ID_LENGTH && (mayBeEmpty || !id.isEmpty()) ? null : request.refused(ErrorCode.INVALID_GROUP_ID, "invalid group id '%s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
+}
+
+/** Describes why the request is invalid; null for a valid one. */
   static String faultOf(Heartbeat heartbeat) {
     String id = heartbeat.memberId();
     if (id == null || id.isEmpty() || id.length() > MAX_MEMBER_ID_LENGTH) {
@@ -44,7 +54,11 @@ public final class GroupRequests {
       return "the heartbeat of member '%s' must list the partitions that it holds, at most %d"
           .formatted(id, MAX_PARTITIONS);
     }
-    int timeout = heartbeat.sessionTimeoutMs();
+    return faultOfSession(heartbeat.sessionTimeoutMs());
+}
+
+/** Describes why the session timeout is invalid; null for a valid one. */
+static String faultOfSession(int timeout) {
     if (timeout < GroupSettings.MIN_SESSION_TIMEOUT_MS
         || timeout > GroupSettings.MAX_SESSION_TIMEOUT_MS) {
       return "invalid session timeout of %d ms; allowed: %d to %d"

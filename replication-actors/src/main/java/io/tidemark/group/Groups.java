@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * wait for that.
  */
 final class Groups {
-  private static final int MAX_ID_LENGTH = 249;
+
 
   private final int epoch;
   private final GroupSettings settings;
@@ -69,7 +69,7 @@ final class Groups {
   void load(GroupIdle record) {
     Group group = groups.computeIfAbsent(record.groupId(), Group::new);
     // Members may have joined before this record was written.
-    group.idleSinceMs = group.members.isEmpty() ? record.sinceMs() : -1;
+    group.idleSinceMs = group.hasMembers() ? -1 : record.sinceMs();
   }
 
   void load(GroupExpired record) {
@@ -87,7 +87,8 @@ final class Groups {
     lastVersion = newVersionsFrom;
     for (Group group : groups.values()) {
       group.members.values().forEach(member -> member.heard(now));
-      plan(group);
+plan(group);
+if (group.classic != null) { group.classic.loaded(now); }
     }
   }
 
@@ -97,15 +98,10 @@ final class Groups {
 
   GroupResponse on(GroupRequest request, long now) {
     String id = request.groupId();
-    if (request instanceof GroupRequest.ListGroups && id != null) {
+    if (request instanceof GroupRequest.ListGroups) {
       return GroupListing.firstPage(groups.tailMap(id, false).values());
     }
-    if (id == null || id.isEmpty() || id.length() > MAX_ID_LENGTH) {
-      return new Failed(
-          ErrorCode.INVALID_GROUP_ID,
-          "invalid group id '%s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
-    }
-    Group group = groups.getOrDefault(id, new Group(id));
+    Group group = find(id);
     if (request instanceof Heartbeat heartbeat) {
       return heartbeat(group, heartbeat, now);
     }
@@ -113,7 +109,7 @@ final class Groups {
       return commit(group, commit, now);
     }
     if (request instanceof Leave leave) {
-      return leave(group, leave);
+      return group.classic == null ? leave(group, leave) : group.classic.leave(leave.memberId(), now);
     }
     FetchOffsets fetch = (FetchOffsets) request;
     List<CommittedOffset> offsets = new ArrayList<>();
@@ -128,7 +124,7 @@ final class Groups {
     }
     Group.Member member = group.members.get(heartbeat.memberId());
     if (member == null && heartbeat.generation() != Heartbeat.JOIN) {
-      return unknown(group.id, heartbeat.memberId());
+      return CommitFencing.unknown(group.id, heartbeat.memberId());
     }
     if (member == null) {
       Failed refusal = refuseToTake(group, heartbeat);
@@ -143,7 +139,7 @@ final class Groups {
     }
     boolean joins = heartbeat.generation() == Heartbeat.JOIN;
     if (!joins && heartbeat.version() <= member.joined) {
-      return unknown(group.id, member.id);
+      return CommitFencing.unknown(group.id, member.id);
     }
     member.heard(now);
     if (!joins && heartbeat.generation() != group.generation) {
@@ -179,7 +175,8 @@ final class Groups {
   }
 
   private Failed refuseToTake(Group group, Heartbeat heartbeat) {
-    if (group.members.size() >= settings.maxMembers()) {
+    if (group.classic != null && group.hasMembers()) { return ClassicProtocols.inconsistent(group); }
+if (group.members.size() >= settings.maxMembers()) {
       return full("group '%s' already has %d members".formatted(group.id, group.members.size()));
     }
     Failed refusal = refuseSize(group, heartbeat, 0);
@@ -211,46 +208,21 @@ final class Groups {
     return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, what + "; the maximum is reached");
   }
 
-  private static Failed unknown(String groupId, String memberId) {
-    if (memberId.isEmpty()) {
-      return new Failed(
-          ErrorCode.UNKNOWN_MEMBER_ID,
-          "group '%s' has active members, and only they can commit; stop them first, or use another group id"
-              .formatted(groupId));
-    }
-    return new Failed(
-        ErrorCode.UNKNOWN_MEMBER_ID,
-        "group '%s' has no member '%s', or has removed it; join again"
-            .formatted(groupId, memberId));
-  }
+
 
   private GroupResponse commit(Group group, CommitOffsets commit, long now) {
     String fault = GroupRequests.faultOf(commit);
     if (fault != null) {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
     }
-    boolean alone = commit.memberId().isEmpty() && group.members.isEmpty();
     Group.Member member = group.members.get(commit.memberId());
-    if (!alone && member == null) {
-      return unknown(group.id, commit.memberId());
-    }
-    if (!alone) {
-      member.heard(now);
-      Failed refusal = refuseToCommit(group, member, commit);
-      if (refusal != null) {
-        return refusal;
-      }
-      if (commit.sequence() <= member.commitSequence) {
-        return new Done(ErrorCode.NONE);
-      }
-      member.commitSequence = commit.sequence();
-    } else {
-      Failed refusal = refuseToTake(group);
-      if (refusal != null) {
-        return refusal;
-      }
-      groups.put(group.id, group);
-    }
+if (member != null) { member.heard(now); }
+Failed refusal = admit(group, commit, false);
+if (refusal != null) { return refusal; }
+if (member != null) {
+if (commit.sequence() <= member.commitSequence) { return new Done(ErrorCode.NONE); }
+member.commitSequence = commit.sequence();
+}
     if (group.offsets.size() + commit.offsets().size() > 2 * GroupRequests.MAX_PARTITIONS) {
       return full(
           "group '%s' already has offsets for %d partitions"
@@ -275,28 +247,31 @@ final class Groups {
    * refusal.
    */
   Failed admitInTransaction(CommitOffsets commit) {
-    String fault =
-        commit.groupId().isEmpty() || commit.groupId().length() > MAX_ID_LENGTH
-            ? "invalid group id"
-            : GroupRequests.faultOf(commit);
-    if (fault != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, fault);
-    }
-    Group group = groups.getOrDefault(commit.groupId(), new Group(commit.groupId()));
-    Failed refusal = refuseToTake(group);
-    if (!commit.memberId().isEmpty()) {
-      Group.Member member = group.members.get(commit.memberId());
-      // A rebalance that leaves the member its partitions does not abort its transaction.
-      refusal =
-          member == null || commit.version() <= member.joined
-              ? unknown(group.id, commit.memberId())
-              : refuseUnheld(group, member, commit);
-    }
-    if (refusal == null) {
-      groups.put(group.id, group);
-    }
-    return refusal;
-  }
+    String fault = GroupRequests.faultOf(commit);
+return fault == null ? admit(find(commit.groupId()), commit, true) : new Failed(ErrorCode.INVALID_REQUEST, fault);
+}
+
+private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
+Failed refusal = CommitFencing.refuse(group, commit, inTransaction, versionsFrom);
+return refusal == null ? keep(group) : refusal;
+}
+
+/** A new, empty group for an unknown ID; see {@link #keep}. */
+Group find(String id) { return groups.getOrDefault(id, new Group(id)); }
+
+/** Adds the group if it is new. Returns the refusal, or null. */
+Failed keep(Group group) {
+Failed refusal = refuseToTake(group);
+if (refusal == null) { groups.put(group.id, group); }
+return refusal;
+}
+
+void delete(Group group) {
+groups.remove(group.id);
+// A later group of this name needs a record of its own, after the deletion.
+queued.remove(group.id);
+log.accept(() -> new GroupExpired(epoch, group.id));
+}
 
   /**
    * @param committed offsets whose transaction has just committed
@@ -313,36 +288,12 @@ final class Groups {
    */
   private OffsetsCommitted committed(Group group, List<CommittedOffset> offsets) {
     return new OffsetsCommitted(
-        epoch, group.id, offsets.stream().map(it -> group.offsets.get(it.partition())).toList());
+        epoch, group.id, offsets.stream().map(it -> group.offsets.get(it.partition())).filter(Objects::nonNull).toList());
   }
 
-  private Failed refuseToCommit(Group group, Group.Member member, CommitOffsets commit) {
-    if (commit.generation() != group.generation) {
-      return new Failed(
-          ErrorCode.ILLEGAL_GENERATION,
-          "group '%s' has generation %d, but the commit of member '%s' has %d; nothing was committed"
-              .formatted(group.id, group.generation, member.id, commit.generation()));
-    }
-    if (commit.version() <= versionsFrom) {
-      return new Failed(
-          ErrorCode.ILLEGAL_GENERATION,
-          "member '%s' of group '%s' has sent no heartbeat since the coordinator moved here; nothing was committed"
-              .formatted(member.id, group.id));
-    }
-    return refuseUnheld(group, member, commit);
-  }
 
-  private static Failed refuseUnheld(Group group, Group.Member member, CommitOffsets commit) {
-    for (CommittedOffset offset : commit.offsets()) {
-      if (!member.held.contains(offset.partition())) {
-        return new Failed(
-            ErrorCode.ILLEGAL_GENERATION,
-            "member '%s' of group '%s' no longer has %s; nothing was committed"
-                .formatted(member.id, group.id, offset.partition()));
-      }
-    }
-    return null;
-  }
+
+
 
   private GroupResponse leave(Group group, Leave leave) {
     if (leave.memberId() == null) {
@@ -386,8 +337,8 @@ final class Groups {
   void timePassed(long now, long timeMs) {
     Map<Group, List<Group.Member>> silent = new HashMap<>();
     for (Group group : groups.values()) {
-      for (Group.Member member : group.members.values()) {
-        if (member.deadline <= now) {
+      if (group.classic != null) { group.classic.timePassed(now); }
+for (Group.Member member : group.members.values()) { if (member.deadline <= now) {
           silent.computeIfAbsent(group, key -> new ArrayList<>()).add(member);
         }
       }
@@ -397,7 +348,7 @@ final class Groups {
         .values()
         .removeIf(
             group ->
-                group.members.isEmpty() && group.pending.isEmpty() && isExpired(group, timeMs));
+                !group.hasMembers() && group.pending.isEmpty() && isExpired(group, timeMs));
   }
 
   /**
@@ -436,7 +387,7 @@ final class Groups {
     }
   }
 
-  private void changed(Group group) {
+  void changed(Group group) {
     if (queued.add(group.id)) {
       log.accept(
           () -> {

@@ -1,5 +1,8 @@
 package io.tidemark.protocol;
 
+import java.nio.ByteBuffer;
+import io.tidemark.common.Acl.Operation;
+import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -17,6 +20,12 @@ import java.util.Objects;
       name = "commit-in-transaction"),
   @JsonSubTypes.Type(value = GroupRequest.WriteMarker.class, name = "write-marker"),
   @JsonSubTypes.Type(value = GroupRequest.Leave.class, name = "leave"),
+  @JsonSubTypes.Type(value = GroupRequest.JoinGroup.class, name = "join-group"),
+  @JsonSubTypes.Type(value = GroupRequest.SyncGroup.class, name = "sync-group"),
+  @JsonSubTypes.Type(value = GroupRequest.ClassicHeartbeat.class, name = "classic-heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.DescribeGroup.class, name = "describe-group"),
+  @JsonSubTypes.Type(value = GroupRequest.DeleteGroup.class, name = "delete-group"),
+  @JsonSubTypes.Type(value = GroupRequest.DeleteOffsets.class, name = "delete-offsets"),
   @JsonSubTypes.Type(value = GroupRequest.CommitOffsets.class, name = "commit-offsets"),
   @JsonSubTypes.Type(value = GroupRequest.FetchOffsets.class, name = "fetch-offsets")
 })
@@ -59,7 +68,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /** Leaves the group, after the member has stopped reading. */
-  record Leave(String groupId, String memberId) implements GroupRequest {}
+  record Leave(String groupId, String memberId) implements GroupRequest { public Leave { Objects.requireNonNull(memberId, "memberId"); } }
 
   /**
    * @param memberId empty for a consumer that selects its partitions itself; accepted only while
@@ -118,7 +127,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * Requests one page of a coordinator's groups. Only nodes may, as it reveals every group.
+   * Requests one page of a coordinator's groups. A client gets neither their members nor their offsets.
    *
    * @param partition the coordinator's partition of the internal topic
    * @param groupId the last group of the previous page; empty for the first page
@@ -126,7 +135,43 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   record ListGroups(int partition, String groupId) implements GroupRequest {
     @Override
     public Access access() {
-      return Access.CLUSTER_ACTION;
+      return Access.cluster(Operation.DESCRIBE);
     }
   }
+
+/**
+ * Joins a group in which a member assigns the work, by Kafka's classic protocol. The answer comes when all members have joined.
+ *
+ * @param isNew whether the member's ID is used for the first time
+ * @param protocolType the kind of work, such as {@code connect}
+ */
+record JoinGroup(String groupId, boolean isNew, String protocolType, ClassicMembership member) implements GroupRequest {
+public JoinGroup { Objects.requireNonNull(protocolType, "protocolType"); Objects.requireNonNull(member, "member"); }
+}
+
+/**
+ * Requests a member's assignment after it has joined.
+ *
+ * @param assignments by member ID; only the group's leader sends them
+ */
+record SyncGroup(String groupId, String memberId, int generation, Map<String, ByteBuffer> assignments) implements GroupRequest {
+public SyncGroup { Objects.requireNonNull(memberId, "memberId"); assignments = Map.copyOf(assignments); }
+}
+
+/** The heartbeat of a member that has sent {@link JoinGroup}. */
+record ClassicHeartbeat(String groupId, String memberId, int generation) implements GroupRequest {
+public ClassicHeartbeat { Objects.requireNonNull(memberId, "memberId"); }
+}
+
+/** Requests the group's state and members. */
+record DescribeGroup(String groupId) implements GroupRequest { @Override public Access access() { return Access.group(Operation.DESCRIBE, groupId); } }
+
+/** Deletes a group without members, and its offsets. */
+record DeleteGroup(String groupId) implements GroupRequest { @Override public Access access() { return Access.group(Operation.DELETE, groupId); } }
+
+/** Deletes offsets in topics that no member reads (KIP-496). */
+record DeleteOffsets(String groupId, List<PartitionId> partitions) implements GroupRequest {
+public DeleteOffsets { partitions = List.copyOf(partitions); }
+
+@Override public Access access() { return Access.group(Operation.DELETE, groupId); } }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.protocol;
 
+import java.nio.ByteBuffer;
+import io.tidemark.common.GroupState;
+import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.ErrorCode;
@@ -12,6 +15,9 @@ import java.util.List;
   @JsonSubTypes.Type(value = GroupResponse.Assigned.class, name = "assigned"),
   @JsonSubTypes.Type(value = GroupResponse.GroupsListed.class, name = "groups-listed"),
   @JsonSubTypes.Type(value = GroupResponse.Done.class, name = "done"),
+  @JsonSubTypes.Type(value = GroupResponse.Joined.class, name = "joined"),
+  @JsonSubTypes.Type(value = GroupResponse.Synced.class, name = "synced"),
+  @JsonSubTypes.Type(value = GroupResponse.GroupDescribed.class, name = "group-described"),
   @JsonSubTypes.Type(value = GroupResponse.OffsetsFetched.class, name = "offsets-fetched")
 })
 public sealed interface GroupResponse extends Response {
@@ -56,12 +62,29 @@ public sealed interface GroupResponse extends Response {
    * @param groups sorted by ID
    * @param more whether another page follows
    */
-  record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more)
-      implements GroupResponse {}
+  record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more) implements GroupResponse {
+/** The same groups without members and offsets. */
+public GroupsListed withoutDetails() { return new GroupsListed(error, groups.stream().map(it -> new ListedGroup(it.id(), List.of(), List.of(), it.state(), it.protocolType())).toList(), more); }
+}
 
   /** A group with its members and its committed offsets, without their metadata. */
-  record ListedGroup(String id, List<ListedMember> members, List<CommittedOffset> offsets) {}
+  record ListedGroup(String id, List<ListedMember> members, List<CommittedOffset> offsets, GroupState state, String protocolType) {}
 
   /** A member with the partitions that it reads. */
   record ListedMember(String id, List<PartitionId> partitions) {}
+
+/**
+ * @param members the metadata of each member, by ID; only the leader gets them
+ * @param skipAssignment whether the last assignment stays valid (KIP-814)
+ */
+record Joined(ErrorCode error, int generation, String protocol, String leaderId, Map<String, ByteBuffer> members, boolean skipAssignment) implements GroupResponse {}
+
+record Synced(ErrorCode error, ByteBuffer assignment) implements GroupResponse {}
+
+/**
+ * A group has members of only one of the two kinds.
+ *
+ * @param protocol the assignor's name; empty without members
+ */
+record GroupDescribed(ErrorCode error, GroupState state, String protocolType, String protocol, List<ListedMember> members, List<ClassicMembership.Assigned> classicMembers) implements GroupResponse {}
 }
