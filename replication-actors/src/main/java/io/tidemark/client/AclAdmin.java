@@ -23,12 +23,12 @@ public final class AclAdmin {
 
   /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
   public CompletionStage<Void> create(List<Acl> acls) {
-    return ask(new ControllerRequest.AlterAcls(acls, List.of())).thenApply(done -> null);
+    return client.require(null, new ControllerRequest.AlterAcls(acls, List.of())).thenApply(done -> null);
   }
 
   /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
   public CompletionStage<Void> delete(List<Acl> acls) {
-    return ask(new ControllerRequest.AlterAcls(List.of(), acls)).thenApply(done -> null);
+    return client.require(null, new ControllerRequest.AlterAcls(List.of(), acls)).thenApply(done -> null);
   }
 
   /** All rules, sorted by principal. */
@@ -38,7 +38,7 @@ public final class AclAdmin {
 
   private CompletionStage<List<Acl>> list(List<Acl> known) {
     Acl after = known.isEmpty() ? null : known.get(known.size() - 1);
-    return ask(new ControllerRequest.ListAcls(after))
+    return client.require(null, new ControllerRequest.ListAcls(after))
         .thenCompose(
             response -> {
               List<Acl> page = ((ControllerResponse.AclsListed) response).acls();
@@ -49,15 +49,5 @@ public final class AclAdmin {
             });
   }
 
-  private CompletionStage<ControllerResponse> ask(ControllerRequest request) {
-    return client
-        .ask(null, request)
-        .thenApply(
-            response -> {
-              if (response.error() != ErrorCode.NONE) {
-                throw TidemarkClient.failure(null, response);
-              }
-              return response;
-            });
-  }
+
 }

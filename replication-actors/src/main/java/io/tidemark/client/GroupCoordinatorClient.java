@@ -42,7 +42,8 @@ final class GroupCoordinatorClient {
         .thenApply(done -> null);
   }
 
-  private <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
+  /** Fails with {@link GroupFailure}. */
+<T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
     return Asking.orFail(
             asking.untilFinal(
                 patience -> askCoordinator(request, patience),
@@ -76,7 +77,7 @@ final class GroupCoordinatorClient {
                   partitions.isEmpty()
                       ? PartitionState.NO_LEADER
                       : partitions
-                          .get(GroupRequests.partitionOf(request.groupId(), partitions.size()))
+                          .get(GroupRequests.partitionFor(request, partitions.size()))
                           .leader();
               String address = topic.brokers().get(leader);
               return address == null

@@ -245,12 +245,7 @@ public final class TidemarkClient {
     }
     CreateTopic request =
         new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs);
-    return ask(name, request)
-        .thenCompose(
-            response ->
-                response instanceof ControllerResponse.TopicCreated created
-                    ? CompletableFuture.completedFuture(created.topicId())
-                    : CompletableFuture.failedFuture(failure(name, response)));
+    return require(name, request).thenApply(created -> request.topicId());
   }
 
   static TopicFailure failure(String topic, ControllerResponse response) {
@@ -261,7 +256,15 @@ public final class TidemarkClient {
     return new TopicFailure(response.error(), topic, message);
   }
 
-  /** Only for requests that are safe to repeat. */
+  /** Like {@link #ask}, but an error becomes a {@link TopicFailure}. */
+CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
+return ask(topic, request).thenApply(response -> {
+if (response.error() != ErrorCode.NONE) { throw failure(topic, response); }
+return response;
+});
+}
+
+/** Only for requests that are safe to repeat. */
   CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
     return Asking.orFail(
             asking.any(

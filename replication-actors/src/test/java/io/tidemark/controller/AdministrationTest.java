@@ -82,7 +82,7 @@ assertEquals(new UUID(1, 1), image.deletedTopics().iterator().next());
 
 @Test void the_topic_of_the_groups_stays_as_it_is() {
 UUID id = cluster.topicId();
-succeeds(new CreateInternalTopic(id, 3));
+succeeds(new CreateInternalTopic(TopicName.GROUPS, id, 1, 3));
 changesNothing(ErrorCode.INVALID_TOPIC_EXCEPTION, new DeleteTopic(TopicName.GROUPS, id));
 }
 

@@ -53,6 +53,10 @@ public final class ProducerCore {
   private UUID topicId;
   private TransactionalProducer transaction;
   private int maxBatchBytes;
+
+/** Less than the number of queues when the topic was created again, with fewer partitions. */
+private int partitionCount;
+
   private long nextRequestId;
   private long lookUpAt;
   private boolean idAsked;
@@ -84,10 +88,14 @@ public final class ProducerCore {
   }
 
   private List<ProducerEffect> accept(OutgoingRecord record, long now) {
-    int partition = partitioner.choose(record, queues.size(), withLeader);
-    if (partition >= queues.size()) {
-      String reason = "topic '" + topic + "' only has partitions 0 to " + (queues.size() - 1);
-      return List.of(refusal(record, partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason));
+    int partition = partitioner.choose(record, partitionCount, withLeader);
+    if (partition >= partitionCount) {
+      String reason = "topic '" + topic + "' only has partitions 0 to " + (partitionCount - 1);
+      List<ProducerEffect> out = new ArrayList<>();
+out.add(refusal(record, partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason));
+// The topic may have been extended.
+lookUp(now, out);
+return out;
     }
     if (record.bytes > maxBatchBytes) {
       String reason =
@@ -98,7 +106,7 @@ public final class ProducerCore {
     }
     boolean mayBegin = !Partitioner.isFree(record);
     if (!queues.get(partition).add(record, maxBatchBytes, mayBegin, now)) {
-      partition = partitioner.next(queues.size(), withLeader);
+      partition = partitioner.next(partitionCount, withLeader);
       queues.get(partition).add(record, maxBatchBytes, true, now);
     }
     PartitionQueue queue = queues.get(partition);
@@ -175,7 +183,8 @@ public final class ProducerCore {
     if (topicId != null && !topicId.equals(id)) {
       queues.forEach(PartitionQueue::topicIsNew);
     }
-    topicId = id;
+    partitionCount = Math.max(id.equals(topicId) ? partitionCount : 0, partitions.size());
+topicId = id;
     maxBatchBytes = newMaxBatchBytes;
     while (queues.size() < partitions.size()) {
       int partition = queues.size();

@@ -128,7 +128,10 @@ public class ReaderCore {
     isolation = level;
   }
 
-  public int leastEpoch() {
+  /** Ends the current call, because the topic was created again and has other epochs. */
+public void topicIsNew() { giveUp(); leastEpoch = -1; }
+
+public int leastEpoch() {
     return leastEpoch;
   }
 
