@@ -87,8 +87,9 @@ final class LogRepairs {
         });
     for (PartitionId partition : List.copyOf(aside)) {
       PartitionState state = image.partition(partition);
-      boolean isReplaced = state != null && (state.isr().contains(self) || !state.replicas().contains(self));
-if (isReplaced || image.isDeleted(partition)) {
+      boolean isReplaced =
+          state != null && (state.isr().contains(self) || !state.replicas().contains(self));
+      if (isReplaced || image.isDeleted(partition)) {
         deleteAside(partition, out);
       }
     }

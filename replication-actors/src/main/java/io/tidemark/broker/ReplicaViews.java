@@ -101,7 +101,8 @@ final class ReplicaViews {
       removing.keySet().removeIf(partition -> isAssigned(image, partition));
       started.stream().filter(it -> !isAssigned(image, it)).forEach(this::remove);
       stored.stream()
-          .filter(it -> image.topicsById().containsKey(it.topicId()) || image.isDeleted(it)).filter(it -> !isAssigned(image, it))
+          .filter(it -> image.topicsById().containsKey(it.topicId()) || image.isDeleted(it))
+          .filter(it -> !isAssigned(image, it))
           .forEach(this::remove);
       started.removeAll(removing.keySet());
       stored.removeAll(removing.keySet());

@@ -1,7 +1,6 @@
 package io.tidemark.client;
 
 import io.tidemark.common.Acl;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import java.util.ArrayList;
@@ -23,12 +22,16 @@ public final class AclAdmin {
 
   /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
   public CompletionStage<Void> create(List<Acl> acls) {
-    return client.require(null, new ControllerRequest.AlterAcls(acls, List.of())).thenApply(done -> null);
+    return client
+        .require(null, new ControllerRequest.AlterAcls(acls, List.of()))
+        .thenApply(done -> null);
   }
 
   /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
   public CompletionStage<Void> delete(List<Acl> acls) {
-    return client.require(null, new ControllerRequest.AlterAcls(List.of(), acls)).thenApply(done -> null);
+    return client
+        .require(null, new ControllerRequest.AlterAcls(List.of(), acls))
+        .thenApply(done -> null);
   }
 
   /** All rules, sorted by principal. */
@@ -38,7 +41,8 @@ public final class AclAdmin {
 
   private CompletionStage<List<Acl>> list(List<Acl> known) {
     Acl after = known.isEmpty() ? null : known.get(known.size() - 1);
-    return client.require(null, new ControllerRequest.ListAcls(after))
+    return client
+        .require(null, new ControllerRequest.ListAcls(after))
         .thenCompose(
             response -> {
               List<Acl> page = ((ControllerResponse.AclsListed) response).acls();
@@ -48,6 +52,4 @@ public final class AclAdmin {
                   : list(known);
             });
   }
-
-
 }

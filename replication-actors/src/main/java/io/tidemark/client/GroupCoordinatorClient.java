@@ -43,7 +43,7 @@ final class GroupCoordinatorClient {
   }
 
   /** Fails with {@link GroupFailure}. */
-<T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
+  <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
     return Asking.orFail(
             asking.untilFinal(
                 patience -> askCoordinator(request, patience),

@@ -1,17 +1,22 @@
 package io.tidemark.client;
 
-import java.util.Map;
-import java.util.List;
 import io.tidemark.common.GroupState;
+import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 
 /**
  * The members, the committed offsets and the lag of a consumer group.
  *
  * @param partitions the partitions for which the group has committed an offset
- * @param members the partitions of each member, by its ID; none for members that assign their work themselves
+ * @param members the partitions of each member, by its ID; none for members that assign their work
+ *     themselves
  */
-public record GroupDescription(String groupId, SortedMap<TopicPartition, Progress> partitions, GroupState state, Map<String, List<TopicPartition>> members) {
+public record GroupDescription(
+    String groupId,
+    SortedMap<TopicPartition, Progress> partitions,
+    GroupState state,
+    Map<String, List<TopicPartition>> members) {
 
   /**
    * @param committed offset of the next record that the group reads after a restart

@@ -1,26 +1,50 @@
 package io.tidemark.client;
 
-import java.util.Map;
-import java.util.UUID;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
 /**
  * A topic to create.
  *
- * @param assignment the brokers of each partition, with the preferred leader first; empty lets the controller choose
+ * @param assignment the brokers of each partition, with the preferred leader first; empty lets the
+ *     controller choose
  */
-public record NewTopic(String name, int partitions, int replicationFactor, List<List<Integer>> assignment, Map<String, String> configs) {
-/** Rejects null in the assignment and the settings. */
-public NewTopic { assignment = assignment.stream().map(List::copyOf).toList(); configs = Map.copyOf(configs); }
+public record NewTopic(
+    String name,
+    int partitions,
+    int replicationFactor,
+    List<List<Integer>> assignment,
+    Map<String, String> configs) {
+  /** Rejects null in the assignment and the settings. */
+  public NewTopic {
+    assignment = assignment.stream().map(List::copyOf).toList();
+    configs = Map.copyOf(configs);
+  }
 
-/** A topic whose replicas the controller places. */
-public static NewTopic of(String name, int partitions, int replicationFactor) { return new NewTopic(name, partitions, replicationFactor, List.of(), Map.of()); }
+  /** A topic whose replicas the controller places. */
+  public static NewTopic of(String name, int partitions, int replicationFactor) {
+    return new NewTopic(name, partitions, replicationFactor, List.of(), Map.of());
+  }
 
-/** A topic with these brokers for each partition. */
-public static NewTopic assigned(String name, List<List<Integer>> assignment) { return new NewTopic(name, assignment.size(), assignment.isEmpty() ? 0 : assignment.get(0).size(), assignment, Map.of()); }
+  /** A topic with these brokers for each partition. */
+  public static NewTopic assigned(String name, List<List<Integer>> assignment) {
+    return new NewTopic(
+        name,
+        assignment.size(),
+        assignment.isEmpty() ? 0 : assignment.get(0).size(),
+        assignment,
+        Map.of());
+  }
 
-/** The same topic with these settings. */
-public NewTopic withConfigs(Map<String, String> settings) { return new NewTopic(name, partitions, replicationFactor, assignment, settings); }
+  /** The same topic with these settings. */
+  public NewTopic withConfigs(Map<String, String> settings) {
+    return new NewTopic(name, partitions, replicationFactor, assignment, settings);
+  }
 
-CreateTopic request(boolean validateOnly) { return new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs, assignment, validateOnly); }
+  CreateTopic request(boolean validateOnly) {
+    return new CreateTopic(
+        UUID.randomUUID(), name, partitions, replicationFactor, configs, assignment, validateOnly);
+  }
 }

@@ -89,11 +89,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private final CompletableFuture<Done> ended;
   private UUID topicId;
-  
-/** The topic that the last records came from; null before the first. */
-private UUID readFrom;
 
-private boolean ticking;
+  /** The topic that the last records came from; null before the first. */
+  private UUID readFrom;
+
+  private boolean ticking;
 
   private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
     super(context);
@@ -169,10 +169,10 @@ private boolean ticking;
 
   private List<ReaderEffect> begin(Call call) {
     if (call instanceof Read read && readFrom != null && !readFrom.equals(topicId)) {
-// The offset belongs to a deleted topic.
-readFrom = null;
-return List.of(new ReaderEffect.OutOfRange(read.offset()));
-} else if (call instanceof Read read) {
+      // The offset belongs to a deleted topic.
+      readFrom = null;
+      return List.of(new ReaderEffect.OutOfRange(read.offset()));
+    } else if (call instanceof Read read) {
       return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
     } else if (call instanceof Find find) {
       return core.find(find.position(), find.timestamp(), now());
@@ -198,8 +198,10 @@ return List.of(new ReaderEffect.OutOfRange(read.offset()));
     if (found.partitions().size() <= partition) {
       return perform(core.described(null, null, now()));
     }
-    if (topicId != null && !topicId.equals(found.topicId())) { core.topicIsNew(); }
-topicId = found.topicId();
+    if (topicId != null && !topicId.equals(found.topicId())) {
+      core.topicIsNew();
+    }
+    topicId = found.topicId();
     PartitionState state = found.partitions().get(partition);
     int known = Math.max(core.leastEpoch(), state.leaderEpoch());
     core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), known));
@@ -261,7 +263,7 @@ topicId = found.topicId();
     } else if (effect instanceof ReaderEffect.ForgetReplica forget) {
       replicas.forget(forget.broker(), new PartitionId(topicId, partition));
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
-readFrom = topicId;
+      readFrom = topicId;
       ((Read) calls.remove().call())
           .result()
           .complete(new Served(deliver.response(), deliver.broker(), topicId));

@@ -1,28 +1,25 @@
 package io.tidemark.client;
 
-import io.tidemark.protocol.ControllerRequest.DescribeQuorum;
-import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
-import io.tidemark.protocol.ControllerRequest.CreatePartitions;
-import io.tidemark.protocol.ControllerRequest.UnregisterBroker;
-import io.tidemark.protocol.ControllerRequest.CreateTopic;
-import io.tidemark.protocol.ControllerRequest.DescribeTopicConfigs;
-import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
-import io.tidemark.common.QuorumDescription;
-import io.tidemark.protocol.ControllerResponse.TopicConfigs;
-import io.tidemark.protocol.ControllerRequest.DeleteTopic;
-import io.tidemark.protocol.ControllerRequest.ElectLeader;
-import io.tidemark.protocol.ControllerRequest.DrainBroker;
-import io.tidemark.common.GroupState;
-import akka.stream.javadsl.Sink;
-import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
-import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.common.QuorumDescription;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AddVoter;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.protocol.ControllerRequest.CreatePartitions;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.ControllerRequest.DeleteTopic;
+import io.tidemark.protocol.ControllerRequest.DescribeQuorum;
+import io.tidemark.protocol.ControllerRequest.DescribeTopicConfigs;
+import io.tidemark.protocol.ControllerRequest.DrainBroker;
+import io.tidemark.protocol.ControllerRequest.ElectLeader;
 import io.tidemark.protocol.ControllerRequest.RemoveVoter;
+import io.tidemark.protocol.ControllerRequest.UnregisterBroker;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
+import io.tidemark.protocol.ControllerResponse.TopicConfigs;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -31,9 +28,6 @@ import io.tidemark.wire.BrokerMessage.ListTopics;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -44,13 +38,12 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Administers a cluster: topics, consumer groups, replicas, and the voters of the controller
- * quorum. {@link TidemarkClient#admin} returns it. Calls fail with {@link TopicFailure}, unless they name another failure. Brokers apply a change a moment after its call has completed.
+ * quorum. {@link TidemarkClient#admin} returns it. Calls fail with {@link TopicFailure}, unless
+ * they name another failure. Brokers apply a change a moment after its call has completed.
  */
 public final class TidemarkAdmin {
   private static final Duration VOTERS = Duration.ofSeconds(35);
   private static final Duration DESCRIBE = Duration.ofSeconds(3);
-
-
 
   private final TidemarkClient client;
   private final Asking asking;
@@ -96,86 +89,148 @@ public final class TidemarkAdmin {
   }
 
   /** Creates a topic, and returns its ID. */
-public CompletionStage<UUID> createTopic(NewTopic topic) {
-CreateTopic request = topic.request(false);
-return change(topic.name(), request).thenApply(done -> request.topicId());
-}
+  public CompletionStage<UUID> createTopic(NewTopic topic) {
+    CreateTopic request = topic.request(false);
+    return change(topic.name(), request).thenApply(done -> request.topicId());
+  }
 
-/** Fails as {@link #createTopic} would, but creates nothing. */
-public CompletionStage<Void> validateTopic(NewTopic topic) { return change(topic.name(), topic.request(true)); }
+  /** Fails as {@link #createTopic} would, but creates nothing. */
+  public CompletionStage<Void> validateTopic(NewTopic topic) {
+    return change(topic.name(), topic.request(true));
+  }
 
-/** The partitions of a topic. Fails when the topic does not exist. */
-public CompletionStage<TopicDescription> describeTopic(String topic) {
-return client.describeTopic(topic).thenApply(found -> {
-if (found.topicId() == null) { throw new TopicFailure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC); }
-return found;
-});
-}
+  /** The partitions of a topic. Fails when the topic does not exist. */
+  public CompletionStage<TopicDescription> describeTopic(String topic) {
+    return client
+        .describeTopic(topic)
+        .thenApply(
+            found -> {
+              if (found.topicId() == null) {
+                throw new TopicFailure(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC);
+              }
+              return found;
+            });
+  }
 
-/** Deletes a topic and frees its disk space. A later topic of this name has none of its records or offsets. */
-public CompletionStage<Void> deleteTopic(String topic) { return describeTopic(topic).thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId()))); }
+  /**
+   * Deletes a topic and frees its disk space. A later topic of this name has none of its records or
+   * offsets.
+   */
+  public CompletionStage<Void> deleteTopic(String topic) {
+    return describeTopic(topic)
+        .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId())));
+  }
 
-/**
- * Adds partitions. Keys then belong to other partitions, but existing records do not move.
- *
- * @param total the new number of partitions
- * @param assignment the brokers of each new partition; empty lets the controller choose
- */
-public CompletionStage<Void> createPartitions(String topic, int total, List<List<Integer>> assignment) { return change(topic, new CreatePartitions(topic, total, assignment, false)); }
+  /**
+   * Adds partitions. Keys then belong to other partitions, but existing records do not move.
+   *
+   * @param total the new number of partitions
+   * @param assignment the brokers of each new partition; empty lets the controller choose
+   */
+  public CompletionStage<Void> createPartitions(
+      String topic, int total, List<List<Integer>> assignment) {
+    return change(topic, new CreatePartitions(topic, total, assignment, false));
+  }
 
-/** The settings of a topic, with the defaults that it got at its creation. */
-public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) { return client.require(topic, new DescribeTopicConfigs(topic)).thenApply(found -> ((TopicConfigs) found).configs()); }
+  /** The settings of a topic, with the defaults that it got at its creation. */
+  public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) {
+    return client
+        .require(topic, new DescribeTopicConfigs(topic))
+        .thenApply(found -> ((TopicConfigs) found).configs());
+  }
 
-/**
- * Changes settings of a topic while it is in use.
- *
- * @param reset settings that get their defaults again
- */
-public CompletionStage<Void> alterTopicConfigs(String topic, Map<String, String> set, List<String> reset) { return change(topic, new AlterTopicConfigs(topic, set, reset, false)); }
+  /**
+   * Changes settings of a topic while it is in use.
+   *
+   * @param reset settings that get their defaults again
+   */
+  public CompletionStage<Void> alterTopicConfigs(
+      String topic, Map<String, String> set, List<String> reset) {
+    return change(topic, new AlterTopicConfigs(topic, set, reset, false));
+  }
 
-/** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
-public CompletionStage<Void> electPreferredLeader(String topic, int partition) { return change(topic, new ElectLeader(topic, partition, false)); }
+  /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
+  public CompletionStage<Void> electPreferredLeader(String topic, int partition) {
+    return change(topic, new ElectLeader(topic, partition, false));
+  }
 
-/** If the partition has no leader, elects the live replica with the longest log. <b>Acknowledged records can be lost.</b> */
-public CompletionStage<Void> electUncleanLeader(String topic, int partition) { return change(topic, new ElectLeader(topic, partition, true)); }
+  /**
+   * If the partition has no leader, elects the live replica with the longest log. <b>Acknowledged
+   * records can be lost.</b>
+   */
+  public CompletionStage<Void> electUncleanLeader(String topic, int partition) {
+    return change(topic, new ElectLeader(topic, partition, true));
+  }
 
-/** All registered brokers, sorted by ID. */
-public CompletionStage<List<BrokerDescription>> describeBrokers() {
-return client.describeTopic(null).thenApply(cluster -> cluster.brokers().keySet().stream().sorted().map(id -> new BrokerDescription(id, cluster.brokers().get(id), !cluster.unfenced().contains(id))).toList());
-}
+  /** All registered brokers, sorted by ID. */
+  public CompletionStage<List<BrokerDescription>> describeBrokers() {
+    return client
+        .describeTopic(null)
+        .thenApply(
+            cluster ->
+                cluster.brokers().keySet().stream()
+                    .sorted()
+                    .map(
+                        id ->
+                            new BrokerDescription(
+                                id, cluster.brokers().get(id), !cluster.unfenced().contains(id)))
+                    .toList());
+  }
 
-/** Starts to move all replicas of a broker to other brokers. Topics that are created while it still runs may use it again. */
-public CompletionStage<Void> drainBroker(int brokerId) { return change(null, new DrainBroker(brokerId)); }
+  /**
+   * Starts to move all replicas of a broker to other brokers. Topics that are created while it
+   * still runs may use it again.
+   */
+  public CompletionStage<Void> drainBroker(int brokerId) {
+    return change(null, new DrainBroker(brokerId));
+  }
 
-/** Forgets a broker that has stopped, and has no replicas. */
-public CompletionStage<Void> unregisterBroker(int brokerId) { return change(null, new UnregisterBroker(brokerId)); }
+  /** Forgets a broker that has stopped, and has no replicas. */
+  public CompletionStage<Void> unregisterBroker(int brokerId) {
+    return change(null, new UnregisterBroker(brokerId));
+  }
 
-/** The leader and the voters of the controller quorum, and how far each has replicated. */
-public CompletionStage<QuorumDescription> describeQuorum() { return client.require(null, new DescribeQuorum()).thenApply(found -> ((QuorumDescribed) found).quorum()); }
+  /** The leader and the voters of the controller quorum, and how far each has replicated. */
+  public CompletionStage<QuorumDescription> describeQuorum() {
+    return client
+        .require(null, new DescribeQuorum())
+        .thenApply(found -> ((QuorumDescribed) found).quorum());
+  }
 
-private CompletionStage<Void> change(String topic, ControllerRequest request) { return client.require(topic, request).thenApply(done -> null); }
+  private CompletionStage<Void> change(String topic, ControllerRequest request) {
+    return client.require(topic, request).thenApply(done -> null);
+  }
 
-/** All groups with members or offsets. Fails with {@link GroupFailure}. */
-public CompletionStage<SortedMap<String, GroupState>> listGroups() { return groups.list(); }
+  /** All groups with members or offsets. Fails with {@link GroupFailure}. */
+  public CompletionStage<SortedMap<String, GroupState>> listGroups() {
+    return groups.list();
+  }
 
-/** Deletes a group's offsets. Fails with {@link GroupFailure} when it has members, or does not exist. */
-public CompletionStage<Void> deleteGroup(String groupId) { return groups.delete(groupId); }
+  /**
+   * Deletes a group's offsets. Fails with {@link GroupFailure} when it has members, or does not
+   * exist.
+   */
+  public CompletionStage<Void> deleteGroup(String groupId) {
+    return groups.delete(groupId);
+  }
 
-/** Deletes a group's offsets in one topic. Fails with {@link GroupFailure} while members read that topic. */
-public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) { return describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found)); }
+  /**
+   * Deletes a group's offsets in one topic. Fails with {@link GroupFailure} while members read that
+   * topic.
+   */
+  public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) {
+    return describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found));
+  }
 
-/**
-   * The members, the progress and the lag of a consumer group. A group that never committed has no partitions.
-   * Fails with {@link GroupFailure} when the group's coordinator does not answer, and with {@link
-   * ReadFailure} when the leader of one of its partitions does not.
+  /**
+   * The members, the progress and the lag of a consumer group. A group that never committed has no
+   * partitions. Fails with {@link GroupFailure} when the group's coordinator does not answer, and
+   * with {@link ReadFailure} when the leader of one of its partitions does not.
    */
   public CompletionStage<GroupDescription> describeGroup(String groupId) {
     return groups.describe(groupId);
   }
-
-
-
-
 
   /**
    * Sets the offsets from which a group continues, for example to process records again. Stop all
@@ -192,8 +247,6 @@ public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) { 
   public CompletionStage<Void> setGroupOffsets(String groupId, Map<TopicPartition, Long> offsets) {
     return groups.setOffsets(groupId, offsets);
   }
-
-
 
   /**
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's

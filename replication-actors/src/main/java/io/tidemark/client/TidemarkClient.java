@@ -257,14 +257,18 @@ public final class TidemarkClient {
   }
 
   /** Like {@link #ask}, but an error becomes a {@link TopicFailure}. */
-CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
-return ask(topic, request).thenApply(response -> {
-if (response.error() != ErrorCode.NONE) { throw failure(topic, response); }
-return response;
-});
-}
+  CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
+    return ask(topic, request)
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw failure(topic, response);
+              }
+              return response;
+            });
+  }
 
-/** Only for requests that are safe to repeat. */
+  /** Only for requests that are safe to repeat. */
   CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
     return Asking.orFail(
             asking.any(

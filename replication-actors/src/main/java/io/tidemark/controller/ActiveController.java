@@ -75,8 +75,10 @@ final class ActiveController {
     }
     Changes changes = new Changes(latest);
     ControllerResponse response = decide(requested, changes, nowNanos);
-    if (requested.request().validateOnly()) { changes = new Changes(latest); }
-if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
+    if (requested.request().validateOnly()) {
+      changes = new Changes(latest);
+    }
+    if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
       unlimitedRetention.created(topic, changes.image(), effects);
     }
     append(changes, effects);
@@ -146,13 +148,25 @@ if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
     if (request instanceof CreateInternalTopic r) {
       return TopicCreation.createInternal(r, changes);
     }
-    if (request instanceof ControllerRequest.DeleteTopic r) { return TopicChanges.delete(r, changes); }
-if (request instanceof ControllerRequest.CreatePartitions r) { return TopicChanges.extend(r, changes); }
-if (request instanceof ControllerRequest.AlterTopicConfigs r) { return TopicChanges.configure(r, changes); }
-if (request instanceof ControllerRequest.DescribeTopicConfigs r) { return TopicChanges.configs(r.topic(), changes.image()); }
-if (request instanceof ControllerRequest.ElectLeader r) { return RequestedElection.elect(r, uncleanElections, changes); }
-if (request instanceof ControllerRequest.DrainBroker r) { return BrokerDrain.drain(r.brokerId(), changes); }
-if (request instanceof AlterPartition r) {
+    if (request instanceof ControllerRequest.DeleteTopic r) {
+      return TopicChanges.delete(r, changes);
+    }
+    if (request instanceof ControllerRequest.CreatePartitions r) {
+      return TopicChanges.extend(r, changes);
+    }
+    if (request instanceof ControllerRequest.AlterTopicConfigs r) {
+      return TopicChanges.configure(r, changes);
+    }
+    if (request instanceof ControllerRequest.DescribeTopicConfigs r) {
+      return TopicChanges.configs(r.topic(), changes.image());
+    }
+    if (request instanceof ControllerRequest.ElectLeader r) {
+      return RequestedElection.elect(r, uncleanElections, changes);
+    }
+    if (request instanceof ControllerRequest.DrainBroker r) {
+      return BrokerDrain.drain(r.brokerId(), changes);
+    }
+    if (request instanceof AlterPartition r) {
       return IsrAlteration.alter(r, changes);
     }
     if (request instanceof AlterPartitionReassignment r) {

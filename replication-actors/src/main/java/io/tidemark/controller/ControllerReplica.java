@@ -1,6 +1,5 @@
 package io.tidemark.controller;
 
-import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -17,6 +16,7 @@ import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
@@ -208,8 +208,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       VoterChange change = new VoterChange.Remove(remove.brokerId());
       run(new QuorumInput.VoterChangeRequested(token, change));
     } else if (quorum.isLeader() && ask.request() instanceof ControllerRequest.DescribeQuorum) {
-pendingRequests.answer(token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
-} else {
+      pendingRequests.answer(
+          token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
+    } else {
       control(new ControllerInput.Requested(token, ask.request()));
     }
     return this;

@@ -106,9 +106,11 @@ public final class LeaderElection {
   List<Integer> uncleanCandidates(PartitionState state) {
     boolean wanted = config.uncleanLeaderElection() && state.leader() == PartitionState.NO_LEADER;
     return wanted ? liveReplicas(state) : List.of();
-}
+  }
 
-List<Integer> liveReplicas(PartitionState state) { return inOrder(state.replicas(), this::eligible); }
+  List<Integer> liveReplicas(PartitionState state) {
+    return inOrder(state.replicas(), this::eligible);
+  }
 
   /**
    * Elects this leader uncleanly. From then on, its log is the partition's history, even if records

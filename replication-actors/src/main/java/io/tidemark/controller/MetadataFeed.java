@@ -47,7 +47,7 @@ final class MetadataFeed {
       }
     }
     partitions.removeIf(next::isDeleted);
-return new MetadataChange(image, next, partitions);
+    return new MetadataChange(image, next, partitions);
   }
 
   /** Control batches only mark the start of an epoch. */

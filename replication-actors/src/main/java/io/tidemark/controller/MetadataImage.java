@@ -1,6 +1,5 @@
 package io.tidemark.controller;
 
-import org.pcollections.OrderedPSet;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
@@ -20,6 +19,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
+import org.pcollections.OrderedPSet;
 import org.pcollections.PMap;
 import org.pcollections.PSet;
 import org.pcollections.TreePMap;
@@ -41,7 +41,8 @@ import org.pcollections.TreePMap;
  * @param assignments the partitions with a replica on each broker
  * @param nextProducerId all IDs below it are already assigned
  * @param acls the access rules
- * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes their logs when it returns
+ * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
+ *     their logs when it returns
  */
 public record MetadataImage(
     long nextOffset,
@@ -52,9 +53,9 @@ public record MetadataImage(
     PMap<PartitionId, PartitionState> partitions,
     PMap<Integer, PSet<PartitionId>> assignments,
     long nextProducerId,
-    Acls acls, PSet<UUID> deletedTopics) {
-static final int MAX_DELETED_TOPICS = 10_000;
-
+    Acls acls,
+    PSet<UUID> deletedTopics) {
+  static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
       new MetadataImage(
@@ -66,7 +67,8 @@ static final int MAX_DELETED_TOPICS = 10_000;
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           0,
-          Acls.NONE, OrderedPSet.empty());
+          Acls.NONE,
+          OrderedPSet.empty());
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
@@ -105,11 +107,11 @@ static final int MAX_DELETED_TOPICS = 10_000;
       require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
       require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
       draft.put(Topic.of(r));
-} else if (record instanceof MetadataRecord.TopicConfigured r) {
-require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
-draft.put(topicsById.get(r.topicId()).withConfigs(r.configs()));
-} else if (record instanceof MetadataRecord.TopicDeleted r) {
-draft.delete(r.topicId());
+    } else if (record instanceof MetadataRecord.TopicConfigured r) {
+      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+      draft.put(topicsById.get(r.topicId()).withConfigs(r.configs()));
+    } else if (record instanceof MetadataRecord.TopicDeleted r) {
+      draft.delete(r.topicId());
     } else if (record instanceof PartitionChanged r) {
       draft.put(r.partition(), r.state());
     } else if (record instanceof ProducerIdsGiven r) {
@@ -123,9 +125,11 @@ draft.delete(r.topicId());
   }
 
   /** Returns whether the partition's topic is known to be deleted. */
-public boolean isDeleted(PartitionId partition) { return deletedTopics.contains(partition.topicId()); }
+  public boolean isDeleted(PartitionId partition) {
+    return deletedTopics.contains(partition.topicId());
+  }
 
-/** The state of a partition; null when it does not exist. */
+  /** The state of a partition; null when it does not exist. */
   public PartitionState partition(PartitionId partition) {
     return partitions.get(partition);
   }
@@ -231,7 +235,7 @@ public boolean isDeleted(PartitionId partition) { return deletedTopics.contains(
     private PMap<Integer, PSet<PartitionId>> assignments;
     private long nextProducerId;
     private Acls acls;
-private PSet<UUID> deletedTopics;
+    private PSet<UUID> deletedTopics;
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;
@@ -242,7 +246,7 @@ private PSet<UUID> deletedTopics;
       assignments = image.assignments;
       nextProducerId = image.nextProducerId;
       acls = image.acls;
-deletedTopics = image.deletedTopics;
+      deletedTopics = image.deletedTopics;
     }
 
     private void put(Topic topic) {
@@ -267,20 +271,26 @@ deletedTopics = image.deletedTopics;
     }
 
     private void delete(UUID topicId) {
-deletedTopics = deletedTopics.plus(topicId);
-if (deletedTopics.size() > MAX_DELETED_TOPICS) { deletedTopics = deletedTopics.minus(deletedTopics.iterator().next()); }
-Topic topic = topicsById.get(topicId);
-if (topic == null) { return; }
-topicsByName = topicsByName.minus(topic.name());
-topicsById = topicsById.minus(topicId);
-for (int i = 0; i < topic.partitions(); i++) {
-PartitionId id = new PartitionId(topicId, i);
-for (int broker : partitions.get(id).replicas()) { assignments = assignments.plus(broker, on(broker).minus(id)); }
-partitions = partitions.minus(id);
-}
-}
+      deletedTopics = deletedTopics.plus(topicId);
+      if (deletedTopics.size() > MAX_DELETED_TOPICS) {
+        deletedTopics = deletedTopics.minus(deletedTopics.iterator().next());
+      }
+      Topic topic = topicsById.get(topicId);
+      if (topic == null) {
+        return;
+      }
+      topicsByName = topicsByName.minus(topic.name());
+      topicsById = topicsById.minus(topicId);
+      for (int i = 0; i < topic.partitions(); i++) {
+        PartitionId id = new PartitionId(topicId, i);
+        for (int broker : partitions.get(id).replicas()) {
+          assignments = assignments.plus(broker, on(broker).minus(id));
+        }
+        partitions = partitions.minus(id);
+      }
+    }
 
-private PSet<PartitionId> on(int broker) {
+    private PSet<PartitionId> on(int broker) {
       return assignments.getOrDefault(broker, HashTreePSet.empty());
     }
 
@@ -293,7 +303,9 @@ private PSet<PartitionId> on(int broker) {
           topicsById,
           partitions,
           assignments,
-          nextProducerId, acls, deletedTopics);
+          nextProducerId,
+          acls,
+          deletedTopics);
     }
   }
 }

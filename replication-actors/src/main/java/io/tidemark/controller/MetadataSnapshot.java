@@ -48,7 +48,7 @@ final class MetadataSnapshot {
     }
     image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
     image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
-records.add(new ProducerIdsGiven(image.nextProducerId()));
+    records.add(new ProducerIdsGiven(image.nextProducerId()));
     return MetadataFeed.batchOf(records, 0);
   }
 

@@ -1,67 +1,107 @@
 package io.tidemark.controller;
 
+import static io.tidemark.controller.Refusal.refuse;
+
 import io.tidemark.common.ErrorCode;
-import java.util.Set;
-import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
-import java.util.UUID;
+import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Map;
-import static io.tidemark.controller.Refusal.refuse;
-import io.tidemark.protocol.ControllerResponse.Failed;
+import java.util.Set;
+import java.util.UUID;
+
 /**
  * Partitions to add to a new or an existing topic.
  *
  * @param assignment the replicas of each one; empty to choose them here
  */
-record NewPartitions(String topic, int count, int replicationFactor, List<List<Integer>> assignment) {
-/** Null when a topic with {@code present} partitions may have {@code total}. */
-static Failed refuseCount(String topic, int present, int total, MetadataImage image) {
-if (total <= present || total > TopicCreation.MAX_PARTITIONS) {
-return refuse(ErrorCode.INVALID_PARTITIONS, "topic '%s' cannot have %d partitions; allowed: %d to %d", topic, total, present + 1, TopicCreation.MAX_PARTITIONS);
-}
-if (image.partitions().size() + total - present > TopicCreation.MAX_PARTITIONS_IN_ALL) {
-return refuse(ErrorCode.INVALID_PARTITIONS, "topic '%s' cannot have %d partitions: the limit for all topics together is %d, and %d exist already", topic, total, TopicCreation.MAX_PARTITIONS_IN_ALL, image.partitions().size());
-}
-return null;
-}
+record NewPartitions(
+    String topic, int count, int replicationFactor, List<List<Integer>> assignment) {
+  /** Null when a topic with {@code present} partitions may have {@code total}. */
+  static Failed refuseCount(String topic, int present, int total, MetadataImage image) {
+    if (total <= present || total > TopicCreation.MAX_PARTITIONS) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot have %d partitions; allowed: %d to %d",
+          topic,
+          total,
+          present + 1,
+          TopicCreation.MAX_PARTITIONS);
+    }
+    if (image.partitions().size() + total - present > TopicCreation.MAX_PARTITIONS_IN_ALL) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot have %d partitions: the limit for all topics together is %d, and %d exist already",
+          topic,
+          total,
+          TopicCreation.MAX_PARTITIONS_IN_ALL,
+          image.partitions().size());
+    }
+    return null;
+  }
 
-/** Null when the brokers can take these partitions. */
-Failed refusal(MetadataImage image) {
-Map<Integer, Broker> brokers = image.brokers();
-if (brokers.values().stream().noneMatch(Broker::eligible)) {
-return refuse(ErrorCode.LEADER_NOT_AVAILABLE, "topic '%s': no broker is available for its replicas; try again", topic);
-}
-if (replicationFactor < 1 || replicationFactor > brokers.size()) {
-return refuse(ErrorCode.INVALID_REPLICATION_FACTOR, "topic '%s' cannot have replication factor %d; allowed: 1 to the number of brokers, %d", topic, replicationFactor, brokers.size());
-}
-if (!assignment.isEmpty() && assignment.size() != count) {
-return refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "topic '%s' gets %d partitions, but the assignment has %d", topic, count, assignment.size());
-}
-for (List<Integer> replicas : assignment) {
-if (replicas.size() != replicationFactor || Set.copyOf(replicas).size() < replicas.size() || !brokers.keySet().containsAll(replicas) || replicas.stream().map(brokers::get).noneMatch(Broker::eligible)) {
-return refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "topic '%s' cannot have a partition on %.200s; allowed: %d different brokers of %s, of which one runs", topic, replicas, replicationFactor, brokers.keySet());
-}
-}
-return null;
-}
+  /** Null when the brokers can take these partitions. */
+  Failed refusal(MetadataImage image) {
+    Map<Integer, Broker> brokers = image.brokers();
+    if (brokers.values().stream().noneMatch(Broker::eligible)) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s': no broker is available for its replicas; try again",
+          topic);
+    }
+    if (replicationFactor < 1 || replicationFactor > brokers.size()) {
+      return refuse(
+          ErrorCode.INVALID_REPLICATION_FACTOR,
+          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of brokers, %d",
+          topic,
+          replicationFactor,
+          brokers.size());
+    }
+    if (!assignment.isEmpty() && assignment.size() != count) {
+      return refuse(
+          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+          "topic '%s' gets %d partitions, but the assignment has %d",
+          topic,
+          count,
+          assignment.size());
+    }
+    for (List<Integer> replicas : assignment) {
+      if (replicas.size() != replicationFactor
+          || Set.copyOf(replicas).size() < replicas.size()
+          || !brokers.keySet().containsAll(replicas)
+          || replicas.stream().map(brokers::get).noneMatch(Broker::eligible)) {
+        return refuse(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "topic '%s' cannot have a partition on %.200s; allowed: %d different brokers of %s, of which one runs",
+            topic,
+            replicas,
+            replicationFactor,
+            brokers.keySet());
+      }
+    }
+    return null;
+  }
 
-void addTo(Changes changes) {
-MetadataImage image = changes.image();
-Topic known = image.topicsByName().get(topic);
-LeaderElection election = new LeaderElection(image.brokers(), known.config());
-int next = known.partitions();
-for (List<Integer> replicas : assignment.isEmpty() ? placement(known.id(), image) : assignment) {
-changes.add(new PartitionChanged(new PartitionId(known.id(), next++), election.create(replicas)));
-}
-}
+  void addTo(Changes changes) {
+    MetadataImage image = changes.image();
+    Topic known = image.topicsByName().get(topic);
+    LeaderElection election = new LeaderElection(image.brokers(), known.config());
+    int next = known.partitions();
+    for (List<Integer> replicas :
+        assignment.isEmpty() ? placement(known.id(), image) : assignment) {
+      changes.add(
+          new PartitionChanged(new PartitionId(known.id(), next++), election.create(replicas)));
+    }
+  }
 
-private List<List<Integer>> placement(UUID topicId, MetadataImage image) {
-ReplicaPlacement placement = new ReplicaPlacement(image.brokers().values());
-List<Integer> preferred = image.partitions().values().stream().map(state -> state.replicas().get(0)).toList();
-int toss = Long.hashCode(topicId.getLeastSignificantBits());
-int shift = Long.hashCode(topicId.getMostSignificantBits());
-int start = placement.fewestLeaderships(preferred, replicationFactor, toss);
-return placement.place(count, replicationFactor, start, shift);
-}
+  private List<List<Integer>> placement(UUID topicId, MetadataImage image) {
+    ReplicaPlacement placement = new ReplicaPlacement(image.brokers().values());
+    List<Integer> preferred =
+        image.partitions().values().stream().map(state -> state.replicas().get(0)).toList();
+    int toss = Long.hashCode(topicId.getLeastSignificantBits());
+    int shift = Long.hashCode(topicId.getMostSignificantBits());
+    int start = placement.fewestLeaderships(preferred, replicationFactor, toss);
+    return placement.place(count, replicationFactor, start, shift);
+  }
 }

@@ -1,41 +1,67 @@
 package io.tidemark.controller;
 
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ControllerRequest.ElectLeader;
+import static io.tidemark.controller.Refusal.refuse;
+
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.ControllerRequest.ElectLeader;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.common.PartitionState;
 import java.util.List;
-import static io.tidemark.controller.Refusal.refuse;
+
 /** An election that an operator requests (KIP-460). */
 final class RequestedElection {
-private RequestedElection() {}
+  private RequestedElection() {}
 
-static ControllerResponse elect(ElectLeader request, UncleanElections unclean, Changes changes) {
-List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
-if (request.partition() < 0 || request.partition() >= partitions.size()) {
-return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' has no partition %d", request.topic(), request.partition());
-}
-PartitionId partition = partitions.get(request.partition());
-return request.unclean() ? anyReplica(partition, unclean, changes) : preferred(partition, changes);
-}
+  static ControllerResponse elect(ElectLeader request, UncleanElections unclean, Changes changes) {
+    List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
+    if (request.partition() < 0 || request.partition() >= partitions.size()) {
+      return refuse(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "topic '%s' has no partition %d",
+          request.topic(),
+          request.partition());
+    }
+    PartitionId partition = partitions.get(request.partition());
+    return request.unclean()
+        ? anyReplica(partition, unclean, changes)
+        : preferred(partition, changes);
+  }
 
-private static ControllerResponse preferred(PartitionId partition, Changes changes) {
-int first = changes.image().partition(partition).replicas().get(0);
-changes.reelect(partition, (election, state) -> election.preferFirst(state).filter(next -> next.leader() == first));
-return changes.image().partition(partition).leader() == first ? new Done(ErrorCode.NONE) : refuse(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, "broker %d cannot lead %s; wait until it is in sync", first, changes.image().nameOf(partition));
-}
+  private static ControllerResponse preferred(PartitionId partition, Changes changes) {
+    int first = changes.image().partition(partition).replicas().get(0);
+    changes.reelect(
+        partition,
+        (election, state) -> election.preferFirst(state).filter(next -> next.leader() == first));
+    return changes.image().partition(partition).leader() == first
+        ? new Done(ErrorCode.NONE)
+        : refuse(
+            ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
+            "broker %d cannot lead %s; wait until it is in sync",
+            first,
+            changes.image().nameOf(partition));
+  }
 
-/** The broker repeats the request until there is a leader, also at a new controller. */
-private static ControllerResponse anyReplica(PartitionId partition, UncleanElections unclean, Changes changes) {
-PartitionState state = changes.image().partition(partition);
-if (state.leader() != PartitionState.NO_LEADER) { return new Done(ErrorCode.NONE); }
-String name = changes.image().nameOf(partition);
-if (changes.electionOf(partition).liveReplicas(state).isEmpty()) {
-return refuse(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, "no replica of %s runs; start one of the brokers %s", name, state.replicas());
-}
-unclean.request(partition);
-return refuse(ErrorCode.LEADER_NOT_AVAILABLE, "the replicas of %s have not reported their logs yet; try again", name);
-}
+  /** The broker repeats the request until there is a leader, also at a new controller. */
+  private static ControllerResponse anyReplica(
+      PartitionId partition, UncleanElections unclean, Changes changes) {
+    PartitionState state = changes.image().partition(partition);
+    if (state.leader() != PartitionState.NO_LEADER) {
+      return new Done(ErrorCode.NONE);
+    }
+    String name = changes.image().nameOf(partition);
+    if (changes.electionOf(partition).liveReplicas(state).isEmpty()) {
+      return refuse(
+          ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
+          "no replica of %s runs; start one of the brokers %s",
+          name,
+          state.replicas());
+    }
+    unclean.request(partition);
+    return refuse(
+        ErrorCode.LEADER_NOT_AVAILABLE,
+        "the replicas of %s have not reported their logs yet; try again",
+        name);
+  }
 }

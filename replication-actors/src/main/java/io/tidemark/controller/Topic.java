@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
-import java.util.TreeMap;
 import io.tidemark.protocol.MetadataRecord;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -14,21 +14,35 @@ import java.util.UUID;
  * @param defaults the defaults at its creation, for all other settings
  * @param config the parsed settings
  */
-public record Topic(String name, UUID id, int partitions, Map<String, String> configs, Map<String, String> defaults, TopicConfig config) {
-static Topic of(MetadataRecord.TopicCreated created) {
-return new Topic(created.name(), created.topicId(), 0, Map.of(), created.defaults(), TopicConfig.DEFAULT).withConfigs(created.configs());
-}
+public record Topic(
+    String name,
+    UUID id,
+    int partitions,
+    Map<String, String> configs,
+    Map<String, String> defaults,
+    TopicConfig config) {
+  static Topic of(MetadataRecord.TopicCreated created) {
+    return new Topic(
+            created.name(), created.topicId(), 0, Map.of(), created.defaults(), TopicConfig.DEFAULT)
+        .withConfigs(created.configs());
+  }
 
-/** Its own settings, and the defaults of the others. */
-public Map<String, String> allConfigs() { return withDefaults(configs); }
+  /** Its own settings, and the defaults of the others. */
+  public Map<String, String> allConfigs() {
+    return withDefaults(configs);
+  }
 
-private Map<String, String> withDefaults(Map<String, String> own) {
-Map<String, String> all = new TreeMap<>(defaults);
-all.putAll(own);
-return all;
-}
+  private Map<String, String> withDefaults(Map<String, String> own) {
+    Map<String, String> all = new TreeMap<>(defaults);
+    all.putAll(own);
+    return all;
+  }
 
-Topic withConfigs(Map<String, String> own) { return new Topic(name, id, partitions, own, defaults, TopicConfig.parse(withDefaults(own))); }
+  Topic withConfigs(Map<String, String> own) {
+    return new Topic(name, id, partitions, own, defaults, TopicConfig.parse(withDefaults(own)));
+  }
 
-Topic withPartitions(int count) { return new Topic(name, id, count, configs, defaults, config); }
+  Topic withPartitions(int count) {
+    return new Topic(name, id, count, configs, defaults, config);
+  }
 }

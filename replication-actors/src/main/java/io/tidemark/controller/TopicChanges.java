@@ -1,84 +1,122 @@
 package io.tidemark.controller;
 
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ControllerRequest.CreatePartitions;
-import java.util.Map;
-import io.tidemark.protocol.MetadataRecord.TopicConfigured;
-import io.tidemark.protocol.ControllerResponse.TopicConfigs;
-import io.tidemark.protocol.ControllerResponse.Failed;
-import io.tidemark.protocol.ControllerRequest.DeleteTopic;
-import java.util.HashMap;
-import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
-import java.util.Set;
-import io.tidemark.protocol.ControllerResponse.Done;
-import java.util.Optional;
-import java.util.function.Function;
-import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.MetadataRecord.TopicDeleted;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.common.ErrorCode;
 import static io.tidemark.controller.Refusal.refuse;
-/** Deletes, extends and configures existing topics. A repeated request succeeds without a change. */
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.protocol.ControllerRequest.CreatePartitions;
+import io.tidemark.protocol.ControllerRequest.DeleteTopic;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.Done;
+import io.tidemark.protocol.ControllerResponse.Failed;
+import io.tidemark.protocol.ControllerResponse.TopicConfigs;
+import io.tidemark.protocol.MetadataRecord.TopicConfigured;
+import io.tidemark.protocol.MetadataRecord.TopicDeleted;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Deletes, extends and configures existing topics. A repeated request succeeds without a change.
+ */
 final class TopicChanges {
-private static final Done DONE = new Done(ErrorCode.NONE);
+  private static final Done DONE = new Done(ErrorCode.NONE);
 
-private TopicChanges() {}
+  private TopicChanges() {}
 
-static ControllerResponse delete(DeleteTopic request, Changes changes) {
-if (changes.image().deletedTopics().contains(request.topicId())) { return DONE; }
-return change(request.topic(), changes, topic -> {
-if (!topic.id().equals(request.topicId())) { return unknown(topic.name()); }
-changes.add(new TopicDeleted(topic.id()));
-return DONE;
-});
-}
+  static ControllerResponse delete(DeleteTopic request, Changes changes) {
+    if (changes.image().deletedTopics().contains(request.topicId())) {
+      return DONE;
+    }
+    return change(
+        request.topic(),
+        changes,
+        topic -> {
+          if (!topic.id().equals(request.topicId())) {
+            return unknown(topic.name());
+          }
+          changes.add(new TopicDeleted(topic.id()));
+          return DONE;
+        });
+  }
 
-static ControllerResponse extend(CreatePartitions request, Changes changes) {
-return change(request.topic(), changes, topic -> request.count() == topic.partitions() ? DONE : extend(topic, request, changes));
-}
+  static ControllerResponse extend(CreatePartitions request, Changes changes) {
+    return change(
+        request.topic(),
+        changes,
+        topic -> request.count() == topic.partitions() ? DONE : extend(topic, request, changes));
+  }
 
-private static ControllerResponse extend(Topic topic, CreatePartitions request, Changes changes) {
-MetadataImage image = changes.image();
-int replicas = Assignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
-NewPartitions added = new NewPartitions(topic.name(), request.count() - topic.partitions(), replicas, request.assignment());
-Failed refusal = NewPartitions.refuseCount(topic.name(), topic.partitions(), request.count(), image);
-refusal = refusal == null ? added.refusal(image) : refusal;
-if (refusal != null) { return refusal; }
-added.addTo(changes);
-return DONE;
-}
+  private static ControllerResponse extend(Topic topic, CreatePartitions request, Changes changes) {
+    MetadataImage image = changes.image();
+    int replicas = Assignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
+    NewPartitions added =
+        new NewPartitions(
+            topic.name(), request.count() - topic.partitions(), replicas, request.assignment());
+    Failed refusal =
+        NewPartitions.refuseCount(topic.name(), topic.partitions(), request.count(), image);
+    refusal = refusal == null ? added.refusal(image) : refusal;
+    if (refusal != null) {
+      return refusal;
+    }
+    added.addTo(changes);
+    return DONE;
+  }
 
-static ControllerResponse configure(AlterTopicConfigs request, Changes changes) {
-return change(request.topic(), changes, topic -> configure(topic, request, changes));
-}
+  static ControllerResponse configure(AlterTopicConfigs request, Changes changes) {
+    return change(request.topic(), changes, topic -> configure(topic, request, changes));
+  }
 
-private static ControllerResponse configure(Topic topic, AlterTopicConfigs request, Changes changes) {
-Map<String, String> configs = new HashMap<>(topic.configs());
-request.reset().forEach(configs::remove);
-configs.putAll(request.set());
-String problem = TopicConfig.problemOf(configs);
-if (problem != null) { return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem); }
-if (!configs.equals(topic.configs())) { changes.add(new TopicConfigured(topic.id(), configs)); }
-if (topic.withConfigs(configs).config().minInsyncReplicas() != topic.config().minInsyncReplicas()) {
-// The ELR is complete only if leader and controller use the same minimum. So the ELR is
-// computed again, and a new partition epoch rejects proposals of a leader with the old one.
-for (PartitionId partition : changes.image().partitionsOf(topic.name())) {
-changes.reelect(partition, (election, state) -> Optional.of(election.alter(state, Set.copyOf(state.isr()), state.recovering())));
-}
-}
-return DONE;
-}
+  private static ControllerResponse configure(
+      Topic topic, AlterTopicConfigs request, Changes changes) {
+    Map<String, String> configs = new HashMap<>(topic.configs());
+    request.reset().forEach(configs::remove);
+    configs.putAll(request.set());
+    String problem = TopicConfig.problemOf(configs);
+    if (problem != null) {
+      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
+    }
+    if (!configs.equals(topic.configs())) {
+      changes.add(new TopicConfigured(topic.id(), configs));
+    }
+    if (topic.withConfigs(configs).config().minInsyncReplicas()
+        != topic.config().minInsyncReplicas()) {
+      // The ELR is complete only if leader and controller use the same minimum. So the ELR is
+      // computed again, and a new partition epoch rejects proposals of a leader with the old one.
+      for (PartitionId partition : changes.image().partitionsOf(topic.name())) {
+        changes.reelect(
+            partition,
+            (election, state) ->
+                Optional.of(election.alter(state, Set.copyOf(state.isr()), state.recovering())));
+      }
+    }
+    return DONE;
+  }
 
-static ControllerResponse configs(String name, MetadataImage image) {
-Topic topic = name == null ? null : image.topicsByName().get(name);
-return topic == null ? unknown(name) : new TopicConfigs(ErrorCode.NONE, topic.allConfigs());
-}
+  static ControllerResponse configs(String name, MetadataImage image) {
+    Topic topic = name == null ? null : image.topicsByName().get(name);
+    return topic == null ? unknown(name) : new TopicConfigs(ErrorCode.NONE, topic.allConfigs());
+  }
 
-private static ControllerResponse change(String name, Changes changes, Function<Topic, ControllerResponse> change) {
-Topic topic = name == null ? null : changes.image().topicsByName().get(name);
-if (topic == null) { return unknown(name); }
-return TopicName.isInternal(name) ? refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "topic '%s' is internal; only its replicas can be changed", name) : change.apply(topic);
-}
+  private static ControllerResponse change(
+      String name, Changes changes, Function<Topic, ControllerResponse> change) {
+    Topic topic = name == null ? null : changes.image().topicsByName().get(name);
+    if (topic == null) {
+      return unknown(name);
+    }
+    return TopicName.isInternal(name)
+        ? refuse(
+            ErrorCode.INVALID_TOPIC_EXCEPTION,
+            "topic '%s' is internal; only its replicas can be changed",
+            name)
+        : change.apply(topic);
+  }
 
-private static Failed unknown(String name) { return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' does not exist", name); }
+  private static Failed unknown(String name) {
+    return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '%s' does not exist", name);
+  }
 }

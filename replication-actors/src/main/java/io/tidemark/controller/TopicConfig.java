@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
-import java.util.Set;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -38,13 +38,29 @@ public record TopicConfig(
   public static final String TIMESTAMP_AFTER_MAX = "message-timestamp-after-max";
 
   public static final String CLEANUP_POLICY = "cleanup-policy";
-public static final long UNLIMITED = -1;
+  public static final long UNLIMITED = -1;
 
-/** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
-public static final Set<String> WITHOUT_EFFECT = Set.of("compression.type", "delete.retention.ms", "file.delete.delay.ms", "index.interval.bytes", "max.compaction.lag.ms", "message.timestamp.type", "min.cleanable.dirty.ratio", "min.compaction.lag.ms", "preallocate", "segment.bytes", "segment.index.bytes", "segment.jitter.ms", "segment.ms");
+  /** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
+  public static final Set<String> WITHOUT_EFFECT =
+      Set.of(
+          "compression.type",
+          "delete.retention.ms",
+          "file.delete.delay.ms",
+          "index.interval.bytes",
+          "max.compaction.lag.ms",
+          "message.timestamp.type",
+          "min.cleanable.dirty.ratio",
+          "min.compaction.lag.ms",
+          "preallocate",
+          "segment.bytes",
+          "segment.index.bytes",
+          "segment.jitter.ms",
+          "segment.ms");
 
-/** A batch of the metadata log must fit into a message, and has the settings as they are given. */
-private static final int MAX_VALUE_LENGTH = 100;
+  /**
+   * A batch of the metadata log must fit into a message, and has the settings as they are given.
+   */
+  private static final int MAX_VALUE_LENGTH = 100;
 
   /**
    * Allows a record of 1 MiB with the overhead of its batch. Deletes no records unless the topic
@@ -74,20 +90,35 @@ private static final int MAX_VALUE_LENGTH = 100;
       parsed = parsed.with(entry.getKey(), entry.getValue());
     }
     // There is no compaction. Keeping every record also keeps the last one of each key.
-return keepsEveryRecord(configs) ? parsed.with(RETENTION_BYTES, NO_LIMIT).with(RETENTION_TIME, NO_LIMIT) : parsed;
-}
+    return keepsEveryRecord(configs)
+        ? parsed.with(RETENTION_BYTES, NO_LIMIT).with(RETENTION_TIME, NO_LIMIT)
+        : parsed;
+  }
 
-/** Returns whether these settings ask for compaction instead of retention. */
-public static boolean keepsEveryRecord(Map<String, String> configs) { return "compact".equals(configs.get(CLEANUP_POLICY)); }
+  /** Returns whether these settings ask for compaction instead of retention. */
+  public static boolean keepsEveryRecord(Map<String, String> configs) {
+    return "compact".equals(configs.get(CLEANUP_POLICY));
+  }
 
-/** Describes why the settings are invalid; null for valid ones. */
-static String problemOf(Map<String, String> configs) {
-for (Map.Entry<String, String> setting : configs.entrySet()) {
-if (setting.getValue() == null) { return "setting '%s' has no value; omit the setting to use its default".formatted(setting.getKey()); }
-if (setting.getValue().length() > MAX_VALUE_LENGTH) { return "the value of '%s' has more than %d characters".formatted(setting.getKey(), MAX_VALUE_LENGTH); }
-}
-try { parse(configs); return null; } catch (IllegalArgumentException e) { return e.getMessage(); }
-}
+  /** Describes why the settings are invalid; null for valid ones. */
+  static String problemOf(Map<String, String> configs) {
+    for (Map.Entry<String, String> setting : configs.entrySet()) {
+      if (setting.getValue() == null) {
+        return "setting '%s' has no value; omit the setting to use its default"
+            .formatted(setting.getKey());
+      }
+      if (setting.getValue().length() > MAX_VALUE_LENGTH) {
+        return "the value of '%s' has more than %d characters"
+            .formatted(setting.getKey(), MAX_VALUE_LENGTH);
+      }
+    }
+    try {
+      parse(configs);
+      return null;
+    } catch (IllegalArgumentException e) {
+      return e.getMessage();
+    }
+  }
 
   /** min(min ISR, replication factor): an ISR below this size commits nothing. */
   public int minIsr(int replicationFactor) {
@@ -108,24 +139,38 @@ try { parse(configs); return null; } catch (IllegalArgumentException e) { return
       case RETENTION_BYTES -> bytes = retentionBytes(key, value);
       case RETENTION_TIME -> ms = duration(key, value);
       case TIMESTAMP_AFTER_MAX -> afterMax = duration(key, value);
-      case CLEANUP_POLICY -> oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact");
-case "message.timestamp.type" -> oneOf(key, value, "CreateTime");
-default -> requireKnown(key, value);
+      case CLEANUP_POLICY ->
+          oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact");
+      case "message.timestamp.type" -> oneOf(key, value, "CreateTime");
+      default -> requireKnown(key, value);
     }
     return new TopicConfig(minInsync, unclean, largest, bytes, ms, afterMax);
   }
 
   private static void requireKnown(String key, String value) {
-if (!WITHOUT_EFFECT.contains(key)) {
-throw refused("unknown setting " + key, value, String.join(", ", MIN_INSYNC_REPLICAS, UNCLEAN_LEADER_ELECTION, MAX_MESSAGE_BYTES, RETENTION_BYTES, RETENTION_TIME, TIMESTAMP_AFTER_MAX, CLEANUP_POLICY));
-}
-}
+    if (!WITHOUT_EFFECT.contains(key)) {
+      throw refused(
+          "unknown setting " + key,
+          value,
+          String.join(
+              ", ",
+              MIN_INSYNC_REPLICAS,
+              UNCLEAN_LEADER_ELECTION,
+              MAX_MESSAGE_BYTES,
+              RETENTION_BYTES,
+              RETENTION_TIME,
+              TIMESTAMP_AFTER_MAX,
+              CLEANUP_POLICY));
+    }
+  }
 
-private static void oneOf(String key, String value, String... allowed) {
-if (!List.of(allowed).contains(value)) { throw refused(key, value, String.join(" or ", allowed)); }
-}
+  private static void oneOf(String key, String value, String... allowed) {
+    if (!List.of(allowed).contains(value)) {
+      throw refused(key, value, String.join(" or ", allowed));
+    }
+  }
 
-private static long retentionBytes(String key, String value) {
+  private static long retentionBytes(String key, String value) {
     return value.equals(NO_LIMIT)
         ? UNLIMITED
         : number(key, value, 1, Long.MAX_VALUE, ", or " + NO_LIMIT);

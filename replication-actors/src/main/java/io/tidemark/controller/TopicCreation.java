@@ -1,19 +1,15 @@
 package io.tidemark.controller;
 
-import io.tidemark.protocol.ControllerResponse.Failed;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /** Creates a topic with all of its partitions in one atomic batch. */
@@ -25,8 +21,6 @@ final class TopicCreation {
    * large.
    */
   static final int MAX_PARTITIONS_IN_ALL = 10_000;
-
-
 
   private static final int INTERNAL_REPLICAS = 3;
 
@@ -99,30 +93,37 @@ final class TopicCreation {
       return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '%s' already exists", name);
     }
     if (image.deletedTopics().contains(request.topicId())) {
-// A late retry. Brokers may still have logs with this ID.
-return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
-}
-Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
-return refusal != null ? refusal : place(request, defaults, changes);
+      // A late retry. Brokers may still have logs with this ID.
+      return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
+    }
+    Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
+    return refusal != null ? refusal : place(request, defaults, changes);
   }
 
   private static ControllerResponse place(
       CreateTopic request, Map<String, String> defaults, Changes changes) {
-    NewPartitions partitions = new NewPartitions(request.name(), request.partitions(), request.replicationFactor(), request.assignment());
-Failed refusal = partitions.refusal(changes.image());
-if (refusal != null) { return refusal; }
-if (request.configs() == null) {
+    NewPartitions partitions =
+        new NewPartitions(
+            request.name(),
+            request.partitions(),
+            request.replicationFactor(),
+            request.assignment());
+    Failed refusal = partitions.refusal(changes.image());
+    if (refusal != null) {
+      return refusal;
+    }
+    if (request.configs() == null) {
       return refuse(
           ErrorCode.INVALID_CONFIG,
           "the request to create topic '%s' has no settings",
           request.name());
     }
     String problem = TopicConfig.problemOf(request.configs());
-if (problem != null) { return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem); }
-changes.add(new TopicCreated(request.name(), request.topicId(), request.configs(), defaults));
-partitions.addTo(changes);
+    if (problem != null) {
+      return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
+    }
+    changes.add(new TopicCreated(request.name(), request.topicId(), request.configs(), defaults));
+    partitions.addTo(changes);
     return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
   }
-
-
 }

@@ -1,6 +1,5 @@
 package io.tidemark.controller;
 
-import java.util.HashSet;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerEffect.AskLogEnd;
 import io.tidemark.controller.ControllerEffect.Warn;
@@ -11,6 +10,7 @@ import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,8 +36,8 @@ final class UncleanElections {
   private final Set<PartitionId> leaderless = new LinkedHashSet<>();
   private final Map<PartitionId, Poll> polls = new HashMap<>();
 
-/** Each request of an operator is valid for one poll. */
-private final Set<PartitionId> requested = new HashSet<>();
+  /** Each request of an operator is valid for one poll. */
+  private final Set<PartitionId> requested = new HashSet<>();
 
   private static final class Poll {
     private final long decideAt;
@@ -70,12 +70,15 @@ private final Set<PartitionId> requested = new HashSet<>();
   void noticed(MetadataRecord record) {
     if (record instanceof PartitionChanged changed) {
       noticed(changed.partition(), changed.state());
-} else if (record instanceof MetadataRecord.TopicDeleted deleted) {
-for (Set<PartitionId> each : List.of(leaderless, polls.keySet(), requested)) { each.removeIf(partition -> partition.topicId().equals(deleted.topicId())); }
-}
-}
+    } else if (record instanceof MetadataRecord.TopicDeleted deleted) {
+      for (Set<PartitionId> each : List.of(leaderless, polls.keySet(), requested)) {
+        each.removeIf(partition -> partition.topicId().equals(deleted.topicId()));
+      }
+    }
+  }
 
-void request(PartitionId partition) { requested.add(partition);
+  void request(PartitionId partition) {
+    requested.add(partition);
   }
 
   private void noticed(PartitionId partition, PartitionState state) {
@@ -84,7 +87,7 @@ void request(PartitionId partition) { requested.add(partition);
     } else {
       leaderless.remove(partition);
       polls.remove(partition);
-requested.remove(partition);
+      requested.remove(partition);
     }
   }
 
@@ -103,10 +106,13 @@ requested.remove(partition);
       PartitionId partition = next.next();
       PartitionState state = changes.image().partition(partition);
       LeaderElection election = changes.electionOf(partition);
-      List<Integer> candidates = requested.contains(partition) && state.leader() == PartitionState.NO_LEADER ? election.liveReplicas(state) : election.uncleanCandidates(state);
+      List<Integer> candidates =
+          requested.contains(partition) && state.leader() == PartitionState.NO_LEADER
+              ? election.liveReplicas(state)
+              : election.uncleanCandidates(state);
       if (candidates.isEmpty()) {
         polls.remove(partition);
-requested.remove(partition);
+        requested.remove(partition);
         continue;
       }
       asked++;
@@ -117,8 +123,10 @@ requested.remove(partition);
               end ->
                   !candidates.contains(end.getKey())
                       || epochOf(end.getKey(), changes) != end.getValue().brokerEpoch());
-      if (now >= poll.decideAt) { requested.remove(partition); }
-boolean all = poll.ends.keySet().containsAll(state.replicas());
+      if (now >= poll.decideAt) {
+        requested.remove(partition);
+      }
+      boolean all = poll.ends.keySet().containsAll(state.replicas());
       if (all || (now >= poll.decideAt && !poll.ends.isEmpty())) {
         int leader = furthest(candidates, poll.ends);
         effects.add(new Warn(describe(partition, state, leader, poll.ends, changes)));

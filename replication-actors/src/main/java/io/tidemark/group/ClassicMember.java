@@ -1,39 +1,56 @@
 package io.tidemark.group;
 
-import java.nio.ByteBuffer;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.GroupResponse;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+
 /** A member of a {@link ClassicGroup}, with the request that it waits for. */
 final class ClassicMember {
-static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
-static final long NANOS_PER_MS = 1_000_000;
+  static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
+  static final long NANOS_PER_MS = 1_000_000;
 
-ClassicMembership membership;
-ByteBuffer assignment;
+  ClassicMembership membership;
+  ByteBuffer assignment;
 
-/** Its join while the group prepares a rebalance, its sync while it completes one; or null. */
-private Consumer<GroupResponse> waiting;
-private long deadline;
+  /** Its join while the group prepares a rebalance, its sync while it completes one; or null. */
+  private Consumer<GroupResponse> waiting;
 
-ClassicMember(ClassicMembership membership, ByteBuffer assignment) { this.membership = membership; this.assignment = assignment; }
+  private long deadline;
 
-String id() { return membership.id(); }
+  ClassicMember(ClassicMembership membership, ByteBuffer assignment) {
+    this.membership = membership;
+    this.assignment = assignment;
+  }
 
-void heard(long now) { deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS; }
+  String id() {
+    return membership.id();
+  }
 
-/** A member sends no heartbeats while it waits. */
-boolean isSilent(long now) { return !isWaiting() && deadline <= now; }
+  void heard(long now) {
+    deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS;
+  }
 
-boolean isWaiting() { return waiting != null; }
+  /** A member sends no heartbeats while it waits. */
+  boolean isSilent(long now) {
+    return !isWaiting() && deadline <= now;
+  }
 
-void await(Consumer<GroupResponse> answer, long now) {
-answer(ClassicGroup.REJOIN, now);
-waiting = answer;
-}
+  boolean isWaiting() {
+    return waiting != null;
+  }
 
-/** Does nothing unless the member waits. */
-void answer(GroupResponse response, long now) {
-if (isWaiting()) { waiting.accept(response); waiting = null; heard(now); }
-}
+  void await(Consumer<GroupResponse> answer, long now) {
+    answer(ClassicGroup.REJOIN, now);
+    waiting = answer;
+  }
+
+  /** Does nothing unless the member waits. */
+  void answer(GroupResponse response, long now) {
+    if (isWaiting()) {
+      waiting.accept(response);
+      waiting = null;
+      heard(now);
+    }
+  }
 }

@@ -1,33 +1,42 @@
 package io.tidemark.group;
 
-import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupResponse.Failed;
+
 /** Decides who may commit a group's offsets. */
 final class CommitFencing {
-private CommitFencing() {}
+  private CommitFencing() {}
 
-/**
- * Null when this member, in this generation, may commit.
- *
- * @param versionsFrom all versions that this coordinator has assigned are higher
- */
-static Failed refuse(Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
-if (commit.memberId().isEmpty()) { return inTransaction || !group.hasMembers() ? null : unknown(group.id, ""); }
-if (group.classic != null) {
-Failed outdated = group.classic.refuseOutdated(commit.memberId(), commit.generation());
-boolean lacksAssignment = !inTransaction && group.state() == GroupState.COMPLETING_REBALANCE;
-return outdated == null && lacksAssignment ? ClassicGroup.REJOIN : outdated;
-}
-Group.Member member = group.members.get(commit.memberId());
-if (member == null || (inTransaction && commit.version() <= member.joined)) { return unknown(group.id, commit.memberId()); }
-// A rebalance that leaves the member its partitions does not abort its transaction.
-return inTransaction ? refuseUnheld(group, member, commit) : refuseOutdated(group, member, commit, versionsFrom);
-}
+  /**
+   * Null when this member, in this generation, may commit.
+   *
+   * @param versionsFrom all versions that this coordinator has assigned are higher
+   */
+  static Failed refuse(
+      Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
+    if (commit.memberId().isEmpty()) {
+      return inTransaction || !group.hasMembers() ? null : unknown(group.id, "");
+    }
+    if (group.classic != null) {
+      Failed outdated = group.classic.refuseOutdated(commit.memberId(), commit.generation());
+      boolean lacksAssignment = !inTransaction && group.state() == GroupState.COMPLETING_REBALANCE;
+      return outdated == null && lacksAssignment ? ClassicGroup.REJOIN : outdated;
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    if (member == null || (inTransaction && commit.version() <= member.joined)) {
+      return unknown(group.id, commit.memberId());
+    }
+    // A rebalance that leaves the member its partitions does not abort its transaction.
+    return inTransaction
+        ? refuseUnheld(group, member, commit)
+        : refuseOutdated(group, member, commit, versionsFrom);
+  }
 
-  private static Failed refuseOutdated(Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
+  private static Failed refuseOutdated(
+      Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
     if (commit.generation() != group.generation) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
@@ -67,5 +76,4 @@ return inTransaction ? refuseUnheld(group, member, commit) : refuseOutdated(grou
         "group '%s' has no member '%s', or has removed it; join again"
             .formatted(groupId, memberId));
   }
-
 }

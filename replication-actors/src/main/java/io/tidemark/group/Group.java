@@ -72,9 +72,9 @@ final class Group {
   long idleSinceMs = -1;
 
   /** Null unless its last members assigned the work themselves; then {@link #members} is empty. */
-ClassicGroup classic;
+  ClassicGroup classic;
 
-final Map<String, Member> members = new TreeMap<>();
+  final Map<String, Member> members = new TreeMap<>();
   final Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
   final PendingOffsets pending = new PendingOffsets();
   private final Map<PartitionId, String> holders = new HashMap<>();
@@ -87,7 +87,7 @@ final Map<String, Member> members = new TreeMap<>();
   Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
     Member member = new Member(memberId, joined, topics, sessionTimeoutMs);
     members.put(memberId, member);
-classic = null;
+    classic = null;
     idleSinceMs = -1;
     return member;
   }
@@ -101,7 +101,7 @@ classic = null;
   void restore(GroupRecord.GroupChanged record) {
     generation = record.generation();
     classic = null;
-members.clear();
+    members.clear();
     holders.clear();
     for (GroupRecord.Member each : record.members()) {
       Member member = add(each.id(), each.joined(), each.topics(), each.sessionTimeoutMs());
@@ -111,7 +111,9 @@ members.clear();
   }
 
   GroupRecord record(int epoch) {
-if (classic != null) { return classic.record(epoch); }
+    if (classic != null) {
+      return classic.record(epoch);
+    }
     List<GroupRecord.Member> all = new ArrayList<>();
     for (Member member : members.values()) {
       all.add(
@@ -125,22 +127,32 @@ if (classic != null) { return classic.record(epoch); }
     return new GroupRecord.GroupChanged(epoch, id, generation, all);
   }
 
-  boolean hasMembers() { return classic == null ? !members.isEmpty() : classic.state() != GroupState.EMPTY; }
+  boolean hasMembers() {
+    return classic == null ? !members.isEmpty() : classic.state() != GroupState.EMPTY;
+  }
 
-GroupState state() {
-if (members.isEmpty()) { return classic == null ? GroupState.EMPTY : classic.state(); }
-return members.values().stream().allMatch(Member::isSettled) ? GroupState.STABLE : GroupState.COMPLETING_REBALANCE;
-}
+  GroupState state() {
+    if (members.isEmpty()) {
+      return classic == null ? GroupState.EMPTY : classic.state();
+    }
+    return members.values().stream().allMatch(Member::isSettled)
+        ? GroupState.STABLE
+        : GroupState.COMPLETING_REBALANCE;
+  }
 
-/** As Kafka names it; empty for a group that only stores offsets. */
-String protocolType() {
-if (classic != null) { return classic.protocolType(); }
-return generation == 0 ? "" : "consumer";
-}
+  /** As Kafka names it; empty for a group that only stores offsets. */
+  String protocolType() {
+    if (classic != null) {
+      return classic.protocolType();
+    }
+    return generation == 0 ? "" : "consumer";
+  }
 
-boolean subscribesTo(PartitionId partition) { return topicNames.containsKey(partition); }
+  boolean subscribesTo(PartitionId partition) {
+    return topicNames.containsKey(partition);
+  }
 
-boolean isEmpty() {
+  boolean isEmpty() {
     return !hasMembers() && offsets.isEmpty() && pending.isEmpty();
   }
 

@@ -29,16 +29,16 @@ public final class GroupCoordinator
   private final Groups groups;
   private final TransactionalOffsets transactions;
   private final ClassicGroups classic;
-private final GroupAdministration administration;
-private boolean leads;
+  private final GroupAdministration administration;
+  private boolean leads;
 
   private GroupCoordinator(
       PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
     this.epoch = epoch;
     this.groups = new Groups(epoch, settings, log::append);
     this.classic = new ClassicGroups(groups, settings);
-this.administration = new GroupAdministration(epoch, groups, log);
-this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
+    this.administration = new GroupAdministration(epoch, groups, log);
+    this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
   }
 
   /**
@@ -59,8 +59,10 @@ this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
   public void load(GroupRecord record) {
     if (record instanceof GroupRecord.GroupChanged changed) {
       groups.load(changed);
-} else if (record instanceof GroupRecord.ClassicGroupChanged changed) { classic.load(changed);
-} else if (record instanceof GroupRecord.OffsetsDeleted deleted) { administration.apply(deleted);
+    } else if (record instanceof GroupRecord.ClassicGroupChanged changed) {
+      classic.load(changed);
+    } else if (record instanceof GroupRecord.OffsetsDeleted deleted) {
+      administration.apply(deleted);
     } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
       groups.load(offsets);
     } else if (record instanceof GroupRecord.OffsetsPending pending) {
@@ -83,14 +85,21 @@ this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
   @Override
   public void on(GroupRequest request, Consumer<GroupResponse> answer, long now) {
     GroupResponse invalid = GroupRequests.refuseId(request);
-if (invalid != null) { answer.accept(invalid);
-} else if (request instanceof GroupRequest.JoinGroup join) { classic.join(join, answer, now);
-} else if (request instanceof GroupRequest.SyncGroup sync) { classic.sync(sync, answer, now);
-} else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) { answer.accept(classic.heartbeat(heartbeat, now));
-} else if (request instanceof GroupRequest.DescribeGroup) { answer.accept(administration.describe(request.groupId()));
-} else if (request instanceof GroupRequest.DeleteGroup) { answer.accept(administration.delete(request.groupId()));
-} else if (request instanceof GroupRequest.DeleteOffsets deletion) { answer.accept(administration.deleteOffsets(deletion));
-} else if (request instanceof GroupRequest.CommitInTransaction commit) {
+    if (invalid != null) {
+      answer.accept(invalid);
+    } else if (request instanceof GroupRequest.JoinGroup join) {
+      classic.join(join, answer, now);
+    } else if (request instanceof GroupRequest.SyncGroup sync) {
+      classic.sync(sync, answer, now);
+    } else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) {
+      answer.accept(classic.heartbeat(heartbeat, now));
+    } else if (request instanceof GroupRequest.DescribeGroup) {
+      answer.accept(administration.describe(request.groupId()));
+    } else if (request instanceof GroupRequest.DeleteGroup) {
+      answer.accept(administration.delete(request.groupId()));
+    } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
+      answer.accept(administration.deleteOffsets(deletion));
+    } else if (request instanceof GroupRequest.CommitInTransaction commit) {
       transactions.commit(commit, answer);
     } else if (request instanceof GroupRequest.WriteMarker marker) {
       answer.accept(transactions.writeMarker(marker.request()));

@@ -24,7 +24,7 @@ final class GroupListing {
       Group group = rest.next();
       if (!group.isEmpty()) {
         ListedGroup listed = describe(group);
-page.add(listed);
+        page.add(listed);
         entries += 1 + listed.members().size() + group.offsets.size();
       }
     }
@@ -36,11 +36,20 @@ page.add(listed);
         group.id,
         membersOf(group),
         group.offsets.values().stream()
-            .map(it -> new CommittedOffset(it.partition(), it.offset(), it.leaderEpoch())).toList(), group.state(), group.protocolType());
+            .map(it -> new CommittedOffset(it.partition(), it.offset(), it.leaderEpoch()))
+            .toList(),
+        group.state(),
+        group.protocolType());
   }
 
-/** The coordinator cannot read which partitions the members of a classic group have. */
-static List<ListedMember> membersOf(Group group) {
-return group.classic == null ? group.members.values().stream().map(it -> new ListedMember(it.id, List.copyOf(it.held))).toList() : group.classic.members().stream().map(it -> new ListedMember(it.member().id(), List.of())).toList();
-}
+  /** The coordinator cannot read which partitions the members of a classic group have. */
+  static List<ListedMember> membersOf(Group group) {
+    return group.classic == null
+        ? group.members.values().stream()
+            .map(it -> new ListedMember(it.id, List.copyOf(it.held)))
+            .toList()
+        : group.classic.members().stream()
+            .map(it -> new ListedMember(it.member().id(), List.of()))
+            .toList();
+  }
 }

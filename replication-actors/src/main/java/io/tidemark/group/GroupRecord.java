@@ -1,7 +1,7 @@
 package io.tidemark.group;
 
-import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.coordinator.CoordinatorRecord;
+import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
@@ -62,22 +62,40 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /**
- * The members of a group with opaque assignments. It replaces {@link GroupChanged}, and the other way round.
- *
- * @param stable false when the members must join again
- * @param members the leader first
- */
-record ClassicGroupChanged(int epoch, String groupId, int generation, String protocolType, String protocol, boolean stable, List<ClassicMembership.Assigned> members) implements GroupRecord {
-@Override public int estimatedBytes() {
-return 192 + 3 * (groupId.length() + protocolType.length() + protocol.length()) + members.stream().mapToInt(it -> it.member().estimatedBytes() + it.assignment().remaining()).sum();
-}
-}
+   * The members of a group with opaque assignments. It replaces {@link GroupChanged}, and the other
+   * way round.
+   *
+   * @param stable false when the members must join again
+   * @param members the leader first
+   */
+  record ClassicGroupChanged(
+      int epoch,
+      String groupId,
+      int generation,
+      String protocolType,
+      String protocol,
+      boolean stable,
+      List<ClassicMembership.Assigned> members)
+      implements GroupRecord {
+    @Override
+    public int estimatedBytes() {
+      return 192
+          + 3 * (groupId.length() + protocolType.length() + protocol.length())
+          + members.stream()
+              .mapToInt(it -> it.member().estimatedBytes() + it.assignment().remaining())
+              .sum();
+    }
+  }
 
-record OffsetsDeleted(int epoch, String groupId, List<PartitionId> partitions) implements GroupRecord {
-@Override public int estimatedBytes() { return 128 + groupId.length() + 32 * partitions.size(); }
-}
+  record OffsetsDeleted(int epoch, String groupId, List<PartitionId> partitions)
+      implements GroupRecord {
+    @Override
+    public int estimatedBytes() {
+      return 128 + groupId.length() + 32 * partitions.size();
+    }
+  }
 
-record OffsetsCommitted(int epoch, String groupId, List<CommittedOffset> offsets)
+  record OffsetsCommitted(int epoch, String groupId, List<CommittedOffset> offsets)
       implements GroupRecord {
     @Override
     public int estimatedBytes() {
@@ -136,7 +154,9 @@ record OffsetsCommitted(int epoch, String groupId, List<CommittedOffset> offsets
     }
   }
 
-  /** The group and its offsets were deleted, on request or because it had no members for too long. */
+  /**
+   * The group and its offsets were deleted, on request or because it had no members for too long.
+   */
   record GroupExpired(int epoch, String groupId) implements GroupRecord {
     @Override
     public int estimatedBytes() {

@@ -46,8 +46,8 @@ public final class GroupRecordCodec {
     @Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
     @Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
     @Type(value = GroupRecord.ClassicGroupChanged.class, name = "classic-group-changed"),
-@Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
-@Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
+    @Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
+    @Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
     @Type(value = GroupRecord.GroupExpired.class, name = "group-expired"),
   })
   private interface Kinds {}

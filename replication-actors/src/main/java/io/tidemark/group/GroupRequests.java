@@ -1,16 +1,16 @@
 package io.tidemark.group;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
+import io.tidemark.protocol.GroupResponse;
 
 /** Finds the partition for a group's requests, and validates requests. */
 public final class GroupRequests {
   private static final int MAX_ID_LENGTH = 249;
-private static final int MAX_MEMBER_ID_LENGTH = 128;
+  private static final int MAX_MEMBER_ID_LENGTH = 128;
   private static final int MAX_TOPICS = 1_000;
   static final int MAX_PARTITIONS = 10_000;
 
@@ -32,13 +32,18 @@ private static final int MAX_MEMBER_ID_LENGTH = 128;
   }
 
   /** Null when the request has a valid group ID, or needs none. */
-static GroupResponse refuseId(GroupRequest request) {
-String id = request.groupId();
-boolean mayBeEmpty = request instanceof GroupRequest.ListGroups || request instanceof GroupRequest.WriteMarker;
-return id != null && id.length() <= MAX_ID_LENGTH && (mayBeEmpty || !id.isEmpty()) ? null : request.refused(ErrorCode.INVALID_GROUP_ID, "invalid group id '%s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
-}
+  static GroupResponse refuseId(GroupRequest request) {
+    String id = request.groupId();
+    boolean mayBeEmpty =
+        request instanceof GroupRequest.ListGroups || request instanceof GroupRequest.WriteMarker;
+    return id != null && id.length() <= MAX_ID_LENGTH && (mayBeEmpty || !id.isEmpty())
+        ? null
+        : request.refused(
+            ErrorCode.INVALID_GROUP_ID,
+            "invalid group id '%s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
+  }
 
-/** Describes why the request is invalid; null for a valid one. */
+  /** Describes why the request is invalid; null for a valid one. */
   static String faultOf(Heartbeat heartbeat) {
     String id = heartbeat.memberId();
     if (id == null || id.isEmpty() || id.length() > MAX_MEMBER_ID_LENGTH) {
@@ -55,10 +60,10 @@ return id != null && id.length() <= MAX_ID_LENGTH && (mayBeEmpty || !id.isEmpty(
           .formatted(id, MAX_PARTITIONS);
     }
     return faultOfSession(heartbeat.sessionTimeoutMs());
-}
+  }
 
-/** Describes why the session timeout is invalid; null for a valid one. */
-static String faultOfSession(int timeout) {
+  /** Describes why the session timeout is invalid; null for a valid one. */
+  static String faultOfSession(int timeout) {
     if (timeout < GroupSettings.MIN_SESSION_TIMEOUT_MS
         || timeout > GroupSettings.MAX_SESSION_TIMEOUT_MS) {
       return "invalid session timeout of %d ms; allowed: %d to %d"

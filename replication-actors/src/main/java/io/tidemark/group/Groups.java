@@ -35,7 +35,6 @@ import java.util.function.Supplier;
  */
 final class Groups {
 
-
   private final int epoch;
   private final GroupSettings settings;
   private final Consumer<Supplier<GroupRecord>> log;
@@ -87,8 +86,10 @@ final class Groups {
     lastVersion = newVersionsFrom;
     for (Group group : groups.values()) {
       group.members.values().forEach(member -> member.heard(now));
-plan(group);
-if (group.classic != null) { group.classic.loaded(now); }
+      plan(group);
+      if (group.classic != null) {
+        group.classic.loaded(now);
+      }
     }
   }
 
@@ -109,7 +110,9 @@ if (group.classic != null) { group.classic.loaded(now); }
       return commit(group, commit, now);
     }
     if (request instanceof Leave leave) {
-      return group.classic == null ? leave(group, leave) : group.classic.leave(leave.memberId(), now);
+      return group.classic == null
+          ? leave(group, leave)
+          : group.classic.leave(leave.memberId(), now);
     }
     FetchOffsets fetch = (FetchOffsets) request;
     List<CommittedOffset> offsets = new ArrayList<>();
@@ -175,8 +178,10 @@ if (group.classic != null) { group.classic.loaded(now); }
   }
 
   private Failed refuseToTake(Group group, Heartbeat heartbeat) {
-    if (group.classic != null && group.hasMembers()) { return ClassicProtocols.inconsistent(group); }
-if (group.members.size() >= settings.maxMembers()) {
+    if (group.classic != null && group.hasMembers()) {
+      return ClassicProtocols.inconsistent(group);
+    }
+    if (group.members.size() >= settings.maxMembers()) {
       return full("group '%s' already has %d members".formatted(group.id, group.members.size()));
     }
     Failed refusal = refuseSize(group, heartbeat, 0);
@@ -208,21 +213,25 @@ if (group.members.size() >= settings.maxMembers()) {
     return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, what + "; the maximum is reached");
   }
 
-
-
   private GroupResponse commit(Group group, CommitOffsets commit, long now) {
     String fault = GroupRequests.faultOf(commit);
     if (fault != null) {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
     }
     Group.Member member = group.members.get(commit.memberId());
-if (member != null) { member.heard(now); }
-Failed refusal = admit(group, commit, false);
-if (refusal != null) { return refusal; }
-if (member != null) {
-if (commit.sequence() <= member.commitSequence) { return new Done(ErrorCode.NONE); }
-member.commitSequence = commit.sequence();
-}
+    if (member != null) {
+      member.heard(now);
+    }
+    Failed refusal = admit(group, commit, false);
+    if (refusal != null) {
+      return refusal;
+    }
+    if (member != null) {
+      if (commit.sequence() <= member.commitSequence) {
+        return new Done(ErrorCode.NONE);
+      }
+      member.commitSequence = commit.sequence();
+    }
     if (group.offsets.size() + commit.offsets().size() > 2 * GroupRequests.MAX_PARTITIONS) {
       return full(
           "group '%s' already has offsets for %d partitions"
@@ -248,30 +257,36 @@ member.commitSequence = commit.sequence();
    */
   Failed admitInTransaction(CommitOffsets commit) {
     String fault = GroupRequests.faultOf(commit);
-return fault == null ? admit(find(commit.groupId()), commit, true) : new Failed(ErrorCode.INVALID_REQUEST, fault);
-}
+    return fault == null
+        ? admit(find(commit.groupId()), commit, true)
+        : new Failed(ErrorCode.INVALID_REQUEST, fault);
+  }
 
-private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
-Failed refusal = CommitFencing.refuse(group, commit, inTransaction, versionsFrom);
-return refusal == null ? keep(group) : refusal;
-}
+  private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
+    Failed refusal = CommitFencing.refuse(group, commit, inTransaction, versionsFrom);
+    return refusal == null ? keep(group) : refusal;
+  }
 
-/** A new, empty group for an unknown ID; see {@link #keep}. */
-Group find(String id) { return groups.getOrDefault(id, new Group(id)); }
+  /** A new, empty group for an unknown ID; see {@link #keep}. */
+  Group find(String id) {
+    return groups.getOrDefault(id, new Group(id));
+  }
 
-/** Adds the group if it is new. Returns the refusal, or null. */
-Failed keep(Group group) {
-Failed refusal = refuseToTake(group);
-if (refusal == null) { groups.put(group.id, group); }
-return refusal;
-}
+  /** Adds the group if it is new. Returns the refusal, or null. */
+  Failed keep(Group group) {
+    Failed refusal = refuseToTake(group);
+    if (refusal == null) {
+      groups.put(group.id, group);
+    }
+    return refusal;
+  }
 
-void delete(Group group) {
-groups.remove(group.id);
-// A later group of this name needs a record of its own, after the deletion.
-queued.remove(group.id);
-log.accept(() -> new GroupExpired(epoch, group.id));
-}
+  void delete(Group group) {
+    groups.remove(group.id);
+    // A later group of this name needs a record of its own, after the deletion.
+    queued.remove(group.id);
+    log.accept(() -> new GroupExpired(epoch, group.id));
+  }
 
   /**
    * @param committed offsets whose transaction has just committed
@@ -288,12 +303,13 @@ log.accept(() -> new GroupExpired(epoch, group.id));
    */
   private OffsetsCommitted committed(Group group, List<CommittedOffset> offsets) {
     return new OffsetsCommitted(
-        epoch, group.id, offsets.stream().map(it -> group.offsets.get(it.partition())).filter(Objects::nonNull).toList());
+        epoch,
+        group.id,
+        offsets.stream()
+            .map(it -> group.offsets.get(it.partition()))
+            .filter(Objects::nonNull)
+            .toList());
   }
-
-
-
-
 
   private GroupResponse leave(Group group, Leave leave) {
     if (leave.memberId() == null) {
@@ -337,8 +353,11 @@ log.accept(() -> new GroupExpired(epoch, group.id));
   void timePassed(long now, long timeMs) {
     Map<Group, List<Group.Member>> silent = new HashMap<>();
     for (Group group : groups.values()) {
-      if (group.classic != null) { group.classic.timePassed(now); }
-for (Group.Member member : group.members.values()) { if (member.deadline <= now) {
+      if (group.classic != null) {
+        group.classic.timePassed(now);
+      }
+      for (Group.Member member : group.members.values()) {
+        if (member.deadline <= now) {
           silent.computeIfAbsent(group, key -> new ArrayList<>()).add(member);
         }
       }
@@ -347,8 +366,7 @@ for (Group.Member member : group.members.values()) { if (member.deadline <= now)
     groups
         .values()
         .removeIf(
-            group ->
-                !group.hasMembers() && group.pending.isEmpty() && isExpired(group, timeMs));
+            group -> !group.hasMembers() && group.pending.isEmpty() && isExpired(group, timeMs));
   }
 
   /**

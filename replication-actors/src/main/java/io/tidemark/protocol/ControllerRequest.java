@@ -1,6 +1,5 @@
 package io.tidemark.protocol;
 
-import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -8,6 +7,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 
 /** Requests from brokers and clients to the active controller. */
@@ -30,8 +30,12 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.AddVoter.class, name = "add-voter"),
   @JsonSubTypes.Type(value = ControllerRequest.DeleteTopic.class, name = "delete-topic"),
   @JsonSubTypes.Type(value = ControllerRequest.CreatePartitions.class, name = "create-partitions"),
-  @JsonSubTypes.Type(value = ControllerRequest.AlterTopicConfigs.class, name = "alter-topic-configs"),
-  @JsonSubTypes.Type(value = ControllerRequest.DescribeTopicConfigs.class, name = "describe-topic-configs"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.AlterTopicConfigs.class,
+      name = "alter-topic-configs"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.DescribeTopicConfigs.class,
+      name = "describe-topic-configs"),
   @JsonSubTypes.Type(value = ControllerRequest.ElectLeader.class, name = "elect-leader"),
   @JsonSubTypes.Type(value = ControllerRequest.DrainBroker.class, name = "drain-broker"),
   @JsonSubTypes.Type(value = ControllerRequest.DescribeQuorum.class, name = "describe-quorum"),
@@ -45,8 +49,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   /** The operation to authorize. */
   Access access();
 
-/** Returns whether the controller only checks the request, and changes nothing. */
-default boolean validateOnly() { return false; }
+  /** Returns whether the controller only checks the request, and changes nothing. */
+  default boolean validateOnly() {
+    return false;
+  }
 
   @Override
   default ControllerResponse refused(ErrorCode error, String reason) {
@@ -176,12 +182,29 @@ default boolean validateOnly() { return false; }
    * @param replicationFactor from 1
    * @param configs settings of the topic by name, see {@code TopicConfig}
    * @param assignment the replicas of each partition; empty lets the controller choose
-*/
-record CreateTopic(UUID topicId, String name, int partitions, int replicationFactor, Map<String, String> configs, @OptionalField List<List<Integer>> assignment, @OptionalField boolean validateOnly) implements ControllerRequest {
-public CreateTopic { assignment = assignment.stream().map(List::copyOf).toList(); }
+   */
+  record CreateTopic(
+      UUID topicId,
+      String name,
+      int partitions,
+      int replicationFactor,
+      Map<String, String> configs,
+      @OptionalField List<List<Integer>> assignment,
+      @OptionalField boolean validateOnly)
+      implements ControllerRequest {
+    public CreateTopic {
+      assignment = assignment.stream().map(List::copyOf).toList();
+    }
 
-/** A topic whose replicas the controller places. */
-public CreateTopic(UUID topicId, String name, int partitions, int replicationFactor, Map<String, String> configs) { this(topicId, name, partitions, replicationFactor, configs, List.of(), false); }
+    /** A topic whose replicas the controller places. */
+    public CreateTopic(
+        UUID topicId,
+        String name,
+        int partitions,
+        int replicationFactor,
+        Map<String, String> configs) {
+      this(topicId, name, partitions, replicationFactor, configs, List.of(), false);
+    }
 
     @Override
     public Access access() {
@@ -248,57 +271,93 @@ public CreateTopic(UUID topicId, String name, int partitions, int replicationFac
   }
 
   /** Deletes a topic. With its ID, a late retry cannot delete a newer topic of the same name. */
-record DeleteTopic(String topic, UUID topicId) implements ControllerRequest {
-public DeleteTopic { Objects.requireNonNull(topicId, "topicId"); }
+  record DeleteTopic(String topic, UUID topicId) implements ControllerRequest {
+    public DeleteTopic {
+      Objects.requireNonNull(topicId, "topicId");
+    }
 
-@Override public Access access() { return Access.topic(Operation.DELETE, topic); }
-}
+    @Override
+    public Access access() {
+      return Access.topic(Operation.DELETE, topic);
+    }
+  }
 
-/** Adds partitions to a topic (KIP-195).
- *
- * @param count the new total
- * @param assignment the replicas of each new partition; empty lets the controller choose
- */
-record CreatePartitions(String topic, int count, List<List<Integer>> assignment, boolean validateOnly) implements ControllerRequest {
-public CreatePartitions { assignment = assignment.stream().map(List::copyOf).toList(); }
+  /**
+   * Adds partitions to a topic (KIP-195).
+   *
+   * @param count the new total
+   * @param assignment the replicas of each new partition; empty lets the controller choose
+   */
+  record CreatePartitions(
+      String topic, int count, List<List<Integer>> assignment, boolean validateOnly)
+      implements ControllerRequest {
+    public CreatePartitions {
+      assignment = assignment.stream().map(List::copyOf).toList();
+    }
 
-@Override public Access access() { return Access.topic(Operation.ALTER, topic); }
-}
+    @Override
+    public Access access() {
+      return Access.topic(Operation.ALTER, topic);
+    }
+  }
 
-/** Changes settings of a topic (KIP-339).
- *
- * @param reset settings that get their defaults again, unless they are also in {@code set}
- */
-record AlterTopicConfigs(String topic, Map<String, String> set, List<String> reset, boolean validateOnly) implements ControllerRequest {
-public AlterTopicConfigs { set = Map.copyOf(set); reset = List.copyOf(reset); }
+  /**
+   * Changes settings of a topic (KIP-339).
+   *
+   * @param reset settings that get their defaults again, unless they are also in {@code set}
+   */
+  record AlterTopicConfigs(
+      String topic, Map<String, String> set, List<String> reset, boolean validateOnly)
+      implements ControllerRequest {
+    public AlterTopicConfigs {
+      set = Map.copyOf(set);
+      reset = List.copyOf(reset);
+    }
 
-@Override public Access access() { return Access.topic(Operation.ALTER_CONFIGS, topic); }
-}
+    @Override
+    public Access access() {
+      return Access.topic(Operation.ALTER_CONFIGS, topic);
+    }
+  }
 
-/** Requests the settings of a topic. */
-record DescribeTopicConfigs(String topic) implements ControllerRequest {
-@Override public Access access() { return Access.topic(Operation.DESCRIBE_CONFIGS, topic); }
-}
+  /** Requests the settings of a topic. */
+  record DescribeTopicConfigs(String topic) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.topic(Operation.DESCRIBE_CONFIGS, topic);
+    }
+  }
 
-/** Elects a partition's leader (KIP-460). It also succeeds when no election is needed.
- *
- * @param unclean true gives a partition without a leader any live replica; false elects the first replica
- */
-record ElectLeader(String topic, int partition, boolean unclean) implements ControllerRequest {
-@Override public Access access() { return Access.cluster(Operation.ALTER); }
-}
+  /**
+   * Elects a partition's leader (KIP-460). It also succeeds when no election is needed.
+   *
+   * @param unclean true gives a partition without a leader any live replica; false elects the first
+   *     replica
+   */
+  record ElectLeader(String topic, int partition, boolean unclean) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
+    }
+  }
 
-/** Starts to move all replicas of a broker to other brokers. */
-record DrainBroker(int brokerId) implements ControllerRequest {
-@Override public Access access() { return Access.cluster(Operation.ALTER); }
-}
+  /** Starts to move all replicas of a broker to other brokers. */
+  record DrainBroker(int brokerId) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
+    }
+  }
 
-/** Requests the state of the controller quorum. */
-record DescribeQuorum() implements ControllerRequest {
-@Override public Access access() { return Access.cluster(Operation.DESCRIBE); }
-}
+  /** Requests the state of the controller quorum. */
+  record DescribeQuorum() implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.DESCRIBE);
+    }
+  }
 
-/** Removes the registration of a broker that has stopped for good, and has no replicas. */
+  /** Removes the registration of a broker that has stopped for good, and has no replicas. */
   record UnregisterBroker(int brokerId) implements ControllerRequest {
     @Override
     public Access access() {

@@ -1,13 +1,13 @@
 package io.tidemark.protocol;
 
-import io.tidemark.common.QuorumDescription;
-import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.common.QuorumDescription;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /** Answers of the active controller. They are sent after the facts in them are committed. */
@@ -49,11 +49,11 @@ public sealed interface ControllerResponse extends Response {
   record TopicCreated(ErrorCode error, UUID topicId) implements ControllerResponse {}
 
   /** The settings of a topic, with its defaults. */
-record TopicConfigs(ErrorCode error, Map<String, String> configs) implements ControllerResponse {}
+  record TopicConfigs(ErrorCode error, Map<String, String> configs) implements ControllerResponse {}
 
-record QuorumDescribed(ErrorCode error, QuorumDescription quorum) implements ControllerResponse {}
+  record QuorumDescribed(ErrorCode error, QuorumDescription quorum) implements ControllerResponse {}
 
-record PartitionAltered(ErrorCode error, PartitionId partition, PartitionState state)
+  record PartitionAltered(ErrorCode error, PartitionId partition, PartitionState state)
       implements ControllerResponse {}
 
   record ProducerIdGiven(ErrorCode error, long producerId) implements ControllerResponse {}

@@ -1,13 +1,13 @@
 package io.tidemark.protocol;
 
-import java.nio.ByteBuffer;
-import io.tidemark.common.Acl.Operation;
-import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** Requests from the members of a consumer group to its coordinator. */
@@ -68,7 +68,11 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /** Leaves the group, after the member has stopped reading. */
-  record Leave(String groupId, String memberId) implements GroupRequest { public Leave { Objects.requireNonNull(memberId, "memberId"); } }
+  record Leave(String groupId, String memberId) implements GroupRequest {
+    public Leave {
+      Objects.requireNonNull(memberId, "memberId");
+    }
+  }
 
   /**
    * @param memberId empty for a consumer that selects its partitions itself; accepted only while
@@ -127,7 +131,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * Requests one page of a coordinator's groups. A client gets neither their members nor their offsets.
+   * Requests one page of a coordinator's groups. A client gets neither their members nor their
+   * offsets.
    *
    * @param partition the coordinator's partition of the internal topic
    * @param groupId the last group of the previous page; empty for the first page
@@ -139,39 +144,67 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
   }
 
-/**
- * Joins a group in which a member assigns the work, by Kafka's classic protocol. The answer comes when all members have joined.
- *
- * @param isNew whether the member's ID is used for the first time
- * @param protocolType the kind of work, such as {@code connect}
- */
-record JoinGroup(String groupId, boolean isNew, String protocolType, ClassicMembership member) implements GroupRequest {
-public JoinGroup { Objects.requireNonNull(protocolType, "protocolType"); Objects.requireNonNull(member, "member"); }
-}
+  /**
+   * Joins a group in which a member assigns the work, by Kafka's classic protocol. The answer comes
+   * when all members have joined.
+   *
+   * @param isNew whether the member's ID is used for the first time
+   * @param protocolType the kind of work, such as {@code connect}
+   */
+  record JoinGroup(String groupId, boolean isNew, String protocolType, ClassicMembership member)
+      implements GroupRequest {
+    public JoinGroup {
+      Objects.requireNonNull(protocolType, "protocolType");
+      Objects.requireNonNull(member, "member");
+    }
+  }
 
-/**
- * Requests a member's assignment after it has joined.
- *
- * @param assignments by member ID; only the group's leader sends them
- */
-record SyncGroup(String groupId, String memberId, int generation, Map<String, ByteBuffer> assignments) implements GroupRequest {
-public SyncGroup { Objects.requireNonNull(memberId, "memberId"); assignments = Map.copyOf(assignments); }
-}
+  /**
+   * Requests a member's assignment after it has joined.
+   *
+   * @param assignments by member ID; only the group's leader sends them
+   */
+  record SyncGroup(
+      String groupId, String memberId, int generation, Map<String, ByteBuffer> assignments)
+      implements GroupRequest {
+    public SyncGroup {
+      Objects.requireNonNull(memberId, "memberId");
+      assignments = Map.copyOf(assignments);
+    }
+  }
 
-/** The heartbeat of a member that has sent {@link JoinGroup}. */
-record ClassicHeartbeat(String groupId, String memberId, int generation) implements GroupRequest {
-public ClassicHeartbeat { Objects.requireNonNull(memberId, "memberId"); }
-}
+  /** The heartbeat of a member that has sent {@link JoinGroup}. */
+  record ClassicHeartbeat(String groupId, String memberId, int generation) implements GroupRequest {
+    public ClassicHeartbeat {
+      Objects.requireNonNull(memberId, "memberId");
+    }
+  }
 
-/** Requests the group's state and members. */
-record DescribeGroup(String groupId) implements GroupRequest { @Override public Access access() { return Access.group(Operation.DESCRIBE, groupId); } }
+  /** Requests the group's state and members. */
+  record DescribeGroup(String groupId) implements GroupRequest {
+    @Override
+    public Access access() {
+      return Access.group(Operation.DESCRIBE, groupId);
+    }
+  }
 
-/** Deletes a group without members, and its offsets. */
-record DeleteGroup(String groupId) implements GroupRequest { @Override public Access access() { return Access.group(Operation.DELETE, groupId); } }
+  /** Deletes a group without members, and its offsets. */
+  record DeleteGroup(String groupId) implements GroupRequest {
+    @Override
+    public Access access() {
+      return Access.group(Operation.DELETE, groupId);
+    }
+  }
 
-/** Deletes offsets in topics that no member reads (KIP-496). */
-record DeleteOffsets(String groupId, List<PartitionId> partitions) implements GroupRequest {
-public DeleteOffsets { partitions = List.copyOf(partitions); }
+  /** Deletes offsets in topics that no member reads (KIP-496). */
+  record DeleteOffsets(String groupId, List<PartitionId> partitions) implements GroupRequest {
+    public DeleteOffsets {
+      partitions = List.copyOf(partitions);
+    }
 
-@Override public Access access() { return Access.group(Operation.DELETE, groupId); } }
+    @Override
+    public Access access() {
+      return Access.group(Operation.DELETE, groupId);
+    }
+  }
 }

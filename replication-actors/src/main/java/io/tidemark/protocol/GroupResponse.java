@@ -1,12 +1,12 @@
 package io.tidemark.protocol;
 
-import java.nio.ByteBuffer;
-import io.tidemark.common.GroupState;
-import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 
 /** Answers of a group coordinator. They are sent after the facts in them are committed. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -62,29 +62,58 @@ public sealed interface GroupResponse extends Response {
    * @param groups sorted by ID
    * @param more whether another page follows
    */
-  record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more) implements GroupResponse {
-/** The same groups without members and offsets. */
-public GroupsListed withoutDetails() { return new GroupsListed(error, groups.stream().map(it -> new ListedGroup(it.id(), List.of(), List.of(), it.state(), it.protocolType())).toList(), more); }
-}
+  record GroupsListed(ErrorCode error, List<ListedGroup> groups, boolean more)
+      implements GroupResponse {
+    /** The same groups without members and offsets. */
+    public GroupsListed withoutDetails() {
+      return new GroupsListed(
+          error,
+          groups.stream()
+              .map(
+                  it ->
+                      new ListedGroup(it.id(), List.of(), List.of(), it.state(), it.protocolType()))
+              .toList(),
+          more);
+    }
+  }
 
   /** A group with its members and its committed offsets, without their metadata. */
-  record ListedGroup(String id, List<ListedMember> members, List<CommittedOffset> offsets, GroupState state, String protocolType) {}
+  record ListedGroup(
+      String id,
+      List<ListedMember> members,
+      List<CommittedOffset> offsets,
+      GroupState state,
+      String protocolType) {}
 
   /** A member with the partitions that it reads. */
   record ListedMember(String id, List<PartitionId> partitions) {}
 
-/**
- * @param members the metadata of each member, by ID; only the leader gets them
- * @param skipAssignment whether the last assignment stays valid (KIP-814)
- */
-record Joined(ErrorCode error, int generation, String protocol, String leaderId, Map<String, ByteBuffer> members, boolean skipAssignment) implements GroupResponse {}
+  /**
+   * @param members the metadata of each member, by ID; only the leader gets them
+   * @param skipAssignment whether the last assignment stays valid (KIP-814)
+   */
+  record Joined(
+      ErrorCode error,
+      int generation,
+      String protocol,
+      String leaderId,
+      Map<String, ByteBuffer> members,
+      boolean skipAssignment)
+      implements GroupResponse {}
 
-record Synced(ErrorCode error, ByteBuffer assignment) implements GroupResponse {}
+  record Synced(ErrorCode error, ByteBuffer assignment) implements GroupResponse {}
 
-/**
- * A group has members of only one of the two kinds.
- *
- * @param protocol the assignor's name; empty without members
- */
-record GroupDescribed(ErrorCode error, GroupState state, String protocolType, String protocol, List<ListedMember> members, List<ClassicMembership.Assigned> classicMembers) implements GroupResponse {}
+  /**
+   * A group has members of only one of the two kinds.
+   *
+   * @param protocol the assignor's name; empty without members
+   */
+  record GroupDescribed(
+      ErrorCode error,
+      GroupState state,
+      String protocolType,
+      String protocol,
+      List<ListedMember> members,
+      List<ClassicMembership.Assigned> classicMembers)
+      implements GroupResponse {}
 }

@@ -74,23 +74,35 @@ public sealed interface MetadataRecord {
       implements MetadataRecord {}
 
   /**
- * @param configs the topic's own settings
- * @param defaults the controller's defaults at that time
- */
-record TopicCreated(String name, UUID topicId, Map<String, String> configs, @OptionalField Map<String, String> defaults) implements MetadataRecord {
-public TopicCreated { configs = Map.copyOf(configs); defaults = Map.copyOf(defaults); }
+   * @param configs the topic's own settings
+   * @param defaults the controller's defaults at that time
+   */
+  record TopicCreated(
+      String name,
+      UUID topicId,
+      Map<String, String> configs,
+      @OptionalField Map<String, String> defaults)
+      implements MetadataRecord {
+    public TopicCreated {
+      configs = Map.copyOf(configs);
+      defaults = Map.copyOf(defaults);
+    }
 
-/** A topic with the built-in defaults. */
-public TopicCreated(String name, UUID topicId, Map<String, String> configs) { this(name, topicId, configs, Map.of()); }
-}
+    /** A topic with the built-in defaults. */
+    public TopicCreated(String name, UUID topicId, Map<String, String> configs) {
+      this(name, topicId, configs, Map.of());
+    }
+  }
 
-/** Replaces a topic's own settings. */
-record TopicConfigured(UUID topicId, Map<String, String> configs) implements MetadataRecord {
-public TopicConfigured { configs = Map.copyOf(configs); }
-}
+  /** Replaces a topic's own settings. */
+  record TopicConfigured(UUID topicId, Map<String, String> configs) implements MetadataRecord {
+    public TopicConfigured {
+      configs = Map.copyOf(configs);
+    }
+  }
 
-/** Removes a topic with its partitions. A snapshot has this record without the topic. */
-record TopicDeleted(UUID topicId) implements MetadataRecord {}
+  /** Removes a topic with its partitions. A snapshot has this record without the topic. */
+  record TopicDeleted(UUID topicId) implements MetadataRecord {}
 
   /** The complete new state of a new or changed partition. */
   record PartitionChanged(PartitionId partition, PartitionState state) implements MetadataRecord {}

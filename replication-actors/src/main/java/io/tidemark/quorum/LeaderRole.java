@@ -1,7 +1,7 @@
 package io.tidemark.quorum;
 
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.QuorumDescription;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
@@ -222,9 +222,11 @@ final class LeaderRole {
     appends.append(batches, core.highWatermark(), step);
   }
 
-  QuorumDescription describe(long now) { return QuorumReport.of(core, voters(), endOffset(), now); }
+  QuorumDescription describe(long now) {
+    return QuorumReport.of(core, voters(), endOffset(), now);
+  }
 
-Voters voters() {
+  Voters voters() {
     return changes.voters();
   }
 

@@ -1,7 +1,7 @@
 package io.tidemark.quorum;
 
-import io.tidemark.common.QuorumDescription;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.QuorumDescription;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.Voter;
@@ -323,9 +323,11 @@ public final class QuorumCore {
   }
 
   /** The state of all members; only while {@link #isLeader}. */
-public QuorumDescription describe(long now) { return roles.leading.describe(now); }
+  public QuorumDescription describe(long now) {
+    return roles.leading.describe(now);
+  }
 
-/** The durable log; null until it is recovered. */
+  /** The durable log; null until it is recovered. */
   public LogState log() {
     return roles.voteStore.writer() == null ? null : roles.voteStore.writer().log();
   }

@@ -107,11 +107,16 @@ public final class FollowerProgress {
   }
 
   /** This follower as a member of the quorum, for operators. */
-public QuorumDescription.Replica describe(int brokerId, long nowNanos) {
-return new QuorumDescription.Replica(brokerId, directoryId, endOffset, (nowNanos - lastFetchNanos) / ReplicaSettings.NANOS_PER_MS, everCaughtUp ? (nowNanos - caughtUpNanos) / ReplicaSettings.NANOS_PER_MS : -1);
-}
+  public QuorumDescription.Replica describe(int brokerId, long nowNanos) {
+    return new QuorumDescription.Replica(
+        brokerId,
+        directoryId,
+        endOffset,
+        (nowNanos - lastFetchNanos) / ReplicaSettings.NANOS_PER_MS,
+        everCaughtUp ? (nowNanos - caughtUpNanos) / ReplicaSettings.NANOS_PER_MS : -1);
+  }
 
-long lastFetchNanos() {
+  long lastFetchNanos() {
     return lastFetchNanos;
   }
 

@@ -120,16 +120,19 @@ public final class RequestGate {
     } else if (request instanceof GroupRequest.CommitInTransaction it) {
       return Stream.concat(Stream.of(it.producer().access()), topicsOf(it.commit()));
     } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
-return deletion.partitions().stream().map(it -> Access.topic(Operation.READ, topics.apply(it)));
-} else if (request instanceof GroupRequest.Heartbeat beat && beat.topics() != null) {
+      return deletion.partitions().stream()
+          .map(it -> Access.topic(Operation.READ, topics.apply(it)));
+    } else if (request instanceof GroupRequest.Heartbeat beat && beat.topics() != null) {
       return beat.topics().stream().map(topic -> Access.topic(Operation.DESCRIBE, topic));
     }
     return Stream.empty();
   }
 
   private GroupResponse visibleTo(Caller caller, GroupResponse response) {
-    if (response instanceof GroupResponse.GroupsListed page) { return page.withoutDetails(); }
-Predicate<CommittedOffset> isVisible =
+    if (response instanceof GroupResponse.GroupsListed page) {
+      return page.withoutDetails();
+    }
+    Predicate<CommittedOffset> isVisible =
         it -> allows(caller, Access.topic(Operation.DESCRIBE, topics.apply(it.partition())));
     return response instanceof GroupResponse.OffsetsFetched fetched
         ? new GroupResponse.OffsetsFetched(

@@ -74,8 +74,9 @@ class MetadataRecordCodecTest {
                   List.of(2),
                   List.of(3),
                   List.of(2))),
-          new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")), new MetadataRecord.TopicDeleted(ID),
-new NoOperation(),
+          new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")),
+          new MetadataRecord.TopicDeleted(ID),
+          new NoOperation(),
           new ProducerIdsGiven(1_000));
 
   @Test

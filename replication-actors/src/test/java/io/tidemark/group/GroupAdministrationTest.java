@@ -1,51 +1,58 @@
 package io.tidemark.group;
 
-import io.tidemark.protocol.GroupRequest.DeleteOffsets;
-import io.tidemark.protocol.GroupRequest.Leave;
-import io.tidemark.protocol.GroupResponse.OffsetsFetched;
-import io.tidemark.protocol.GroupResponse.GroupDescribed;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.GroupRequest.DescribeGroup;
-import java.util.List;
-import io.tidemark.protocol.GroupRequest.FetchOffsets;
-import io.tidemark.protocol.GroupRequest.DeleteGroup;
-import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static io.tidemark.group.CoordinatorFixture.GROUP;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.GroupRequest.DeleteGroup;
+import io.tidemark.protocol.GroupRequest.DeleteOffsets;
+import io.tidemark.protocol.GroupRequest.DescribeGroup;
+import io.tidemark.protocol.GroupRequest.FetchOffsets;
+import io.tidemark.protocol.GroupRequest.Leave;
+import io.tidemark.protocol.GroupResponse.GroupDescribed;
+import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
 class GroupAdministrationTest {
-private final CoordinatorFixture coordinator = CoordinatorFixture.of(1);
-private final DeleteOffsets deleteOffsets = new DeleteOffsets(GROUP, List.of(CoordinatorFixture.partition(0)));
+  private final CoordinatorFixture coordinator = CoordinatorFixture.of(1);
+  private final DeleteOffsets deleteOffsets =
+      new DeleteOffsets(GROUP, List.of(CoordinatorFixture.partition(0)));
 
-private void commitAllAndFailOver() {
-coordinator.commit();
-coordinator.commit();
-coordinator.failOver(2);
-}
+  private void commitAllAndFailOver() {
+    coordinator.commit();
+    coordinator.commit();
+    coordinator.failOver(2);
+  }
 
-@Test void members_protect_their_group_and_its_offsets() {
-coordinator.join("a");
-assertEquals(ErrorCode.NON_EMPTY_GROUP, coordinator.ask(new DeleteGroup(GROUP)).error());
-assertEquals(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, coordinator.ask(deleteOffsets).error());
-}
+  @Test
+  void members_protect_their_group_and_its_offsets() {
+    coordinator.join("a");
+    assertEquals(ErrorCode.NON_EMPTY_GROUP, coordinator.ask(new DeleteGroup(GROUP)).error());
+    assertEquals(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, coordinator.ask(deleteOffsets).error());
+  }
 
-@Test void an_offset_can_be_deleted_while_its_commit_waits_for_the_log() {
-coordinator.hold();
-coordinator.commit("", 0, 0, 7);
-coordinator.commit("", 0, 0, 8);
-coordinator.send(deleteOffsets);
-commitAllAndFailOver();
-assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, coordinator.ask(new DescribeGroup(GROUP)).error());
-}
+  @Test
+  void an_offset_can_be_deleted_while_its_commit_waits_for_the_log() {
+    coordinator.hold();
+    coordinator.commit("", 0, 0, 7);
+    coordinator.commit("", 0, 0, 8);
+    coordinator.send(deleteOffsets);
+    commitAllAndFailOver();
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, coordinator.ask(new DescribeGroup(GROUP)).error());
+  }
 
-@Test void a_deletion_that_waits_for_the_log_spares_the_next_group_of_that_name() {
-coordinator.hold();
-coordinator.commit("", 0, 0, 7);
-coordinator.join("a");
-coordinator.send(new Leave(GROUP, "a"));
-coordinator.send(new DeleteGroup(GROUP));
-coordinator.join("b");
-commitAllAndFailOver();
-assertEquals("b", ((GroupDescribed) coordinator.ask(new DescribeGroup(GROUP))).members().get(0).id());
-assertEquals(List.of(), ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP))).offsets());
-}
+  @Test
+  void a_deletion_that_waits_for_the_log_spares_the_next_group_of_that_name() {
+    coordinator.hold();
+    coordinator.commit("", 0, 0, 7);
+    coordinator.join("a");
+    coordinator.send(new Leave(GROUP, "a"));
+    coordinator.send(new DeleteGroup(GROUP));
+    coordinator.join("b");
+    commitAllAndFailOver();
+    assertEquals(
+        "b", ((GroupDescribed) coordinator.ask(new DescribeGroup(GROUP))).members().get(0).id());
+    assertEquals(List.of(), ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP))).offsets());
+  }
 }

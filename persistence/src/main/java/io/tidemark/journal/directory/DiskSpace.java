@@ -46,7 +46,7 @@ public final class DiskSpace {
   private final long reserved;
   private final long least;
   private boolean making;
-private boolean warned;
+  private boolean warned;
   private volatile boolean inReserve;
   private volatile String refusal;
 
@@ -84,7 +84,7 @@ private boolean warned;
       free += held;
       held = 0;
     } else if (held < reserved && isWorthReserving(free + held)) {
-make(free);
+      make(free);
     }
     long left = free + held - reserved;
     inReserve = left <= 0;
@@ -104,10 +104,13 @@ make(free);
   }
 
   private synchronized void make(long free) {
-if (!warned) {
-warned = true;
-LOG.warn("Disk of {} is nearly full: {} MiB are free. Topics with cleanup.policy=compact or without a retention keep every record; delete records or add space", directory, free / MIB);
-}
+    if (!warned) {
+      warned = true;
+      LOG.warn(
+          "Disk of {} is nearly full: {} MiB are free. Topics with cleanup.policy=compact or without a retention keep every record; delete records or add space",
+          directory,
+          free / MIB);
+    }
     if (!making) {
       making = true;
       background.execute(this::fill);

@@ -54,8 +54,8 @@ public final class ProducerCore {
   private TransactionalProducer transaction;
   private int maxBatchBytes;
 
-/** Less than the number of queues when the topic was created again, with fewer partitions. */
-private int partitionCount;
+  /** Less than the number of queues when the topic was created again, with fewer partitions. */
+  private int partitionCount;
 
   private long nextRequestId;
   private long lookUpAt;
@@ -92,10 +92,10 @@ private int partitionCount;
     if (partition >= partitionCount) {
       String reason = "topic '" + topic + "' only has partitions 0 to " + (partitionCount - 1);
       List<ProducerEffect> out = new ArrayList<>();
-out.add(refusal(record, partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason));
-// The topic may have been extended.
-lookUp(now, out);
-return out;
+      out.add(refusal(record, partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, reason));
+      // The topic may have been extended.
+      lookUp(now, out);
+      return out;
     }
     if (record.bytes > maxBatchBytes) {
       String reason =
@@ -184,7 +184,7 @@ return out;
       queues.forEach(PartitionQueue::topicIsNew);
     }
     partitionCount = Math.max(id.equals(topicId) ? partitionCount : 0, partitions.size());
-topicId = id;
+    topicId = id;
     maxBatchBytes = newMaxBatchBytes;
     while (queues.size() < partitions.size()) {
       int partition = queues.size();

@@ -129,9 +129,12 @@ public class ReaderCore {
   }
 
   /** Ends the current call, because the topic was created again and has other epochs. */
-public void topicIsNew() { giveUp(); leastEpoch = -1; }
+  public void topicIsNew() {
+    giveUp();
+    leastEpoch = -1;
+  }
 
-public int leastEpoch() {
+  public int leastEpoch() {
     return leastEpoch;
   }
 
