@@ -88,9 +88,7 @@ final class TxnOffsetCommits {
       reply.accept(Errors.GROUP_AUTHORIZATION_FAILED.code());
       return;
     }
-    if (!data.memberId().isEmpty()
-        && members.refusal(data.groupId(), data.groupInstanceId(), data.memberId())
-            == Errors.FENCED_INSTANCE_ID) {
+    if (isReplaced(data)) {
       reply.accept(Errors.FENCED_INSTANCE_ID.code());
       return;
     }
@@ -110,6 +108,18 @@ final class TxnOffsetCommits {
     groups.ask(
         caller,
         new CommitInTransaction(commit, producer),
-        done -> reply.accept(TransactionCalls.codeOf(done.error(), false)));
+
+        // A successor may have read the offsets before these were pending.
+        done ->
+            reply.accept(
+                isReplaced(data)
+                    ? Errors.FENCED_INSTANCE_ID.code()
+                    : TransactionCalls.codeOf(done.error(), false)));
+  }
+
+  private boolean isReplaced(TxnOffsetCommitRequestData data) {
+    return !data.memberId().isEmpty()
+        && members.refusal(data.groupId(), data.groupInstanceId(), data.memberId())
+            == Errors.FENCED_INSTANCE_ID;
   }
 }

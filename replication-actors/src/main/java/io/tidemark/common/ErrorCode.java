@@ -45,6 +45,8 @@ public enum ErrorCode {
   UNKNOWN_MEMBER_ID(25, false),
   /** The member must join its group again. */
   REBALANCE_IN_PROGRESS(27, false),
+  /** The offsets of the group and their metadata would be too large. */
+  INVALID_COMMIT_OFFSET_SIZE(28, false),
   /** The caller is not authorized. The same applies to the next two codes. */
   TOPIC_AUTHORIZATION_FAILED(29, false),
   GROUP_AUTHORIZATION_FAILED(30, false),

@@ -81,7 +81,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final CoordinatorSettings settings;
   private final Log log = new Log();
   private final StateMachine<Q, A, R> machine;
-  private final LogRewrite rewrite;
+  private final LogRewrite<R> rewrite;
   private final Deque<Supplier<R>> unwritten = new ArrayDeque<>();
   private final Deque<Deferred> deferred = new ArrayDeque<>();
   private final Set<Long> unanswered = new LinkedHashSet<>();
@@ -112,7 +112,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     this.epoch = epoch;
     this.settings = settings;
     this.machine = machine.apply(log);
-    this.rewrite = new LogRewrite(settings.rewriteBytes());
+    this.rewrite = new LogRewrite<>(settings.rewriteBytes());
   }
 
   public List<CoordinatorEffect<A, R>> start() {
@@ -269,7 +269,10 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     List<R> records = new ArrayList<>();
     // The rewrite gets half of each batch, so that it finishes under any load.
     int bytes = rewriteUpTo(settings.appendBytes() / 2, records);
-    while (!unwritten.isEmpty() && bytes < settings.appendBytes() && records.size() < MAX_RECORDS) {
+    while (!unwritten.isEmpty()
+        && !rewrite.isWithinKey()
+        && bytes < settings.appendBytes()
+        && records.size() < MAX_RECORDS) {
       R record = unwritten.poll().get();
       records.add(record);
       bytes += record.estimatedBytes();
@@ -284,7 +287,8 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private int rewriteUpTo(int maxBytes, List<R> records) {
     int bytes = 0;
     while (rewrite.hasNext() && bytes < maxBytes && records.size() < MAX_RECORDS / 2) {
-      for (R record : machine.stateOf(rewrite.next())) {
+      R record = rewrite.next(machine::stateOf);
+      if (record != null) {
         records.add(record);
         bytes += record.estimatedBytes();
       }

@@ -3,7 +3,9 @@ package io.tidemark.coordinator;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /**
  * Keeps a coordinator's log short by writing the state of each key again from time to time, because
@@ -13,9 +15,12 @@ import java.util.OptionalLong;
  * list is created together with the batch at that offset. All records of keys that are created
  * later come after it.
  */
-final class LogRewrite {
+final class LogRewrite<R> {
   private final long leastBytes;
   private final Deque<String> left = new ArrayDeque<>();
+
+  /** The records of one key may need more than one batch. */
+  private final Deque<R> ofKey = new ArrayDeque<>();
 
   /** Number of bytes since the last rewrite's cut-off. */
   private long written;
@@ -52,12 +57,20 @@ final class LogRewrite {
   }
 
   boolean hasNext() {
-    return !left.isEmpty();
+    return !left.isEmpty() || isWithinKey();
   }
 
-  /** The next key to write. */
-  String next() {
-    return left.poll();
+  /** Returns whether records of a key remain. No newer record may overtake them. */
+  boolean isWithinKey() {
+    return !ofKey.isEmpty();
+  }
+
+  /** The next record to write; null for a key without state. */
+  R next(Function<String, List<R>> stateOf) {
+    if (ofKey.isEmpty()) {
+      ofKey.addAll(stateOf.apply(left.poll()));
+    }
+    return ofKey.poll();
   }
 
   /**

@@ -2,9 +2,9 @@ package io.tidemark.group;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ClassicMembership;
-import io.tidemark.protocol.GroupResponse.Failed;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
 import io.tidemark.protocol.GroupRequest.SyncGroup;
+import io.tidemark.protocol.GroupResponse.Failed;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;

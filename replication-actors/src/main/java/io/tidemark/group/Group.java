@@ -236,4 +236,18 @@ final class Group {
     }
     return all;
   }
+
+  /** The largest size that its committed offsets can reach with these and the pending ones. */
+  int offsetBytesWith(List<CommittedOffset> more) {
+    int bytes = GroupRecord.bytesOf(offsets.values());
+    for (List<CommittedOffset> later : List.of(more, pending.offsets())) {
+      for (CommittedOffset each : later) {
+        CommittedOffset before = offsets.get(each.partition());
+        bytes +=
+            Math.max(
+                0, GroupRecord.bytesOf(each) - (before == null ? 0 : GroupRecord.bytesOf(before)));
+      }
+    }
+    return bytes;
+  }
 }

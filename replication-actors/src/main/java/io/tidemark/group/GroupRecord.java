@@ -4,6 +4,7 @@ import io.tidemark.coordinator.CoordinatorRecord;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -138,8 +139,12 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /** An upper estimate of their size in the log. */
-  static int bytesOf(List<CommittedOffset> offsets) {
-    return offsets.stream().mapToInt(offset -> 48 + 3 * offset.metadata().length()).sum();
+  static int bytesOf(Collection<CommittedOffset> offsets) {
+    return offsets.stream().mapToInt(GroupRecord::bytesOf).sum();
+  }
+
+  static int bytesOf(CommittedOffset offset) {
+    return 48 + 3 * offset.metadata().length();
   }
 
   /**

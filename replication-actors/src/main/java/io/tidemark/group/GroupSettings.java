@@ -29,6 +29,9 @@ public record GroupSettings(
 
   public static final int MAX_SESSION_TIMEOUT_MS = 300_000;
 
+  /** One record contains all committed offsets of a group, and another one all pending ones. */
+  static final int MAX_OFFSET_BYTES = 640 << 10;
+
   public GroupSettings withOffsetsRetention(long ms) {
     return new GroupSettings(maxGroups, maxMembers, maxMembershipBytes, log, ms);
   }

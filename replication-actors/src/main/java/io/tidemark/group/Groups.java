@@ -232,11 +232,7 @@ final class Groups {
       }
       member.commitSequence = commit.sequence();
     }
-    if (group.offsets.size() + commit.offsets().size() > 2 * GroupRequests.MAX_PARTITIONS) {
-      return full(
-          "group '%s' already has offsets for %d partitions"
-              .formatted(group.id, group.offsets.size()));
-    }
+
     put(group, commit.offsets());
     log.accept(() -> committed(group, commit.offsets()));
     if (!group.pending.isEmpty()) {
@@ -264,6 +260,13 @@ final class Groups {
 
   private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
     Failed refusal = CommitFencing.refuse(group, commit, inTransaction, versionsFrom);
+    if (refusal == null
+        && group.offsetBytesWith(commit.offsets()) > GroupSettings.MAX_OFFSET_BYTES) {
+      return new Failed(
+          ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
+          "the offsets of group '%s' would take more than %d bytes; use less metadata, or delete old offsets"
+              .formatted(group.id, GroupSettings.MAX_OFFSET_BYTES));
+    }
     return refusal == null ? keep(group) : refusal;
   }
 
@@ -306,15 +309,15 @@ final class Groups {
         epoch,
         group.id,
         offsets.stream()
-            .map(it -> group.offsets.get(it.partition()))
+            .map(CommittedOffset::partition)
+            .distinct()
+            .map(group.offsets::get)
             .filter(Objects::nonNull)
             .toList());
   }
 
   private GroupResponse leave(Group group, Leave leave) {
-    if (leave.memberId() == null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, "the request to leave has no member id");
-    }
+
     Group.Member member = group.members.get(leave.memberId());
     if (member != null) {
       remove(group, List.of(member));
@@ -428,14 +431,16 @@ final class Groups {
       return List.of();
     }
     List<GroupRecord> all = new ArrayList<>();
-    if (group.generation > 0) {
-      all.add(group.record(epoch));
-    }
+
     if (!group.offsets.isEmpty()) {
       all.add(new OffsetsCommitted(epoch, groupId, List.copyOf(group.offsets.values())));
     }
     if (!group.pending.isEmpty()) {
       all.add(group.pending.record(epoch, group));
+    }
+    // A crash may cut this list. No member may then hold a partition without its offsets.
+    if (group.generation > 0) {
+      all.add(group.record(epoch));
     }
     if (group.idleSinceMs >= 0) {
       all.add(new GroupIdle(epoch, groupId, group.idleSinceMs));

@@ -20,8 +20,8 @@ final class PendingOffsets {
   /** By producer ID, with the latest commit last. */
   private final Map<Long, Pending> byProducer = new LinkedHashMap<>();
 
-  /** Partitions that transactions have committed since the last record. */
-  private final Set<PartitionId> unwritten = new LinkedHashSet<>();
+  /** Offsets that transactions have committed since the last record. */
+  private final Map<PartitionId, CommittedOffset> unwritten = new LinkedHashMap<>();
 
   void restore(List<Pending> all) {
     byProducer.clear();
@@ -37,16 +37,23 @@ final class PendingOffsets {
     return byProducer.get(producerId);
   }
 
-  int estimatedBytes() {
-    return byProducer.values().stream().mapToInt(Pending::estimatedBytes).sum()
-        + 48 * unwritten.size();
+  /** The size of the next record, if these offsets are added. */
+  int bytesWith(Pending more) {
+    return more.estimatedBytes()
+        + GroupRecord.bytesOf(unwritten.values())
+        + byProducer.values().stream()
+            .map(it -> it.producerId() == more.producerId() ? without(it, more.offsets()) : it)
+            .mapToInt(Pending::estimatedBytes)
+            .sum();
+  }
+
+  List<CommittedOffset> offsets() {
+    return byProducer.values().stream().flatMap(it -> it.offsets().stream()).toList();
   }
 
   Set<PartitionId> partitions() {
     Set<PartitionId> all = new LinkedHashSet<>();
-    byProducer
-        .values()
-        .forEach(each -> each.offsets().forEach(offset -> all.add(offset.partition())));
+    offsets().forEach(offset -> all.add(offset.partition()));
     return all;
   }
 
@@ -71,7 +78,7 @@ final class PendingOffsets {
         .takeWhile(each -> each.getKey() != producerId)
         .forEach(earlier -> earlier.setValue(without(earlier.getValue(), committed)));
     byProducer.remove(producerId);
-    committed.forEach(offset -> unwritten.add(offset.partition()));
+    committed.forEach(offset -> unwritten.put(offset.partition(), offset));
     return committed;
   }
 
@@ -84,7 +91,7 @@ final class PendingOffsets {
 
   GroupRecord record(int epoch, Group group) {
     List<CommittedOffset> committed =
-        unwritten.stream().map(group.offsets::get).filter(Objects::nonNull).toList();
+        unwritten.keySet().stream().map(group.offsets::get).filter(Objects::nonNull).toList();
     unwritten.clear();
     return new GroupRecord.OffsetsPending(
         epoch, group.id, List.copyOf(byProducer.values()), committed);

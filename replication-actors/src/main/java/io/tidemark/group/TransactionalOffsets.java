@@ -26,8 +26,6 @@ import java.util.function.Consumer;
  * since the question.
  */
 final class TransactionalOffsets {
-  /** One record contains all pending offsets of a group. */
-  private static final int MAX_PENDING_BYTES = 512 << 10;
 
   private final int epoch;
   private final PartitionId partition;
@@ -84,11 +82,11 @@ final class TransactionalOffsets {
     Pending more =
         new Pending(
             producer.producerId(), producer.epoch(), coordinatorEpoch, request.commit().offsets());
-    if (group.pending.estimatedBytes() + more.estimatedBytes() > MAX_PENDING_BYTES) {
+    if (group.pending.bytesWith(more) > GroupSettings.MAX_OFFSET_BYTES) {
       return request.refused(
-          ErrorCode.GROUP_MAX_SIZE_REACHED,
-          "the offsets of open transactions would take more than %d bytes in group '%s'"
-              .formatted(MAX_PENDING_BYTES, group.id));
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          "the offsets of open transactions would take more than %d bytes in group '%s'; try again"
+              .formatted(GroupSettings.MAX_OFFSET_BYTES, group.id));
     }
     group.pending.add(more);
     withPending.add(group.id);

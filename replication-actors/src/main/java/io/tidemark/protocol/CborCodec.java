@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.InvalidTypeIdException;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.record.NewerVersionException;
 import java.io.IOException;
@@ -32,6 +33,9 @@ public final class CborCodec<T> {
   public CborCodec(String kind, Class<T> type, Map<Class<?>, Class<?>> shapes) {
     CBORMapper.Builder mapper =
         CBORMapper.builder()
+
+            // Half a surrogate pair in a client's string must not stop the writer of the log.
+            .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)

@@ -41,6 +41,10 @@ final class PartitionTransactions {
   private final PendingProduces produces;
   private final ReplicaSettings settings;
   private final Map<Long, Verification> byProducer = new LinkedHashMap<>();
+
+  /** The lowest sequence that each legacy producer has tried, while the log does not know it. */
+  private final Map<TransactionalProducer, Integer> firstTried = new LinkedHashMap<>();
+
   private long nextRequestId;
   private int waiting;
   private long waitingBytes;
@@ -87,11 +91,11 @@ final class PartitionTransactions {
     } else if (known().openOf(id).producerEpoch() == producer.epoch()
         || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
       produces.append(write, step);
-    } else if (!producer.legacy() && write.batch().baseSequence() != 0) {
+    } else if (write.batch().baseSequence() != firstSequence(producer, write.batch())) {
       refuse(
           write,
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-          "the first batch of a transaction must have sequence 0",
+          "an earlier batch of this transaction is missing",
           step);
     } else if (!verified) {
       await(write, step);
@@ -104,6 +108,24 @@ final class PartitionTransactions {
     } else {
       produces.append(write, step);
     }
+  }
+
+  /**
+   * A legacy producer that the log does not know may begin anywhere, but not behind a refused
+   * batch.
+   */
+  private int firstSequence(TransactionalProducer producer, RecordBatch batch) {
+    if (!producer.legacy()) {
+      return 0;
+    }
+    if (produces.producers().asMap().containsKey(producer.producerId())) {
+      firstTried.remove(producer);
+      return batch.baseSequence();
+    }
+    if (firstTried.size() >= MAX_WAITING) {
+      firstTried.remove(firstTried.keySet().iterator().next());
+    }
+    return firstTried.merge(producer, batch.baseSequence(), Math::min);
   }
 
   private void await(Write write, Step step) {
@@ -154,6 +176,7 @@ final class PartitionTransactions {
 
   void writeMarker(ReplicaInput.Asked ask, WriteMarkerRequest request, Step step) {
     TransactionMarker marker = request.marker();
+    firstTried.keySet().removeIf(it -> it.producerId() == marker.producerId());
     Transactions.Marker last = known().markerOf(marker.producerId());
     if (marker.coordinatorEpoch() < last.coordinatorEpoch()) {
       produces.fail(
@@ -195,7 +218,7 @@ final class PartitionTransactions {
       step.add(
           new ReplicaEffect.Report(
               true,
-              "the transaction at offset %d has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --start-offset %d"
+              "the transaction at offset %d has been open for over 20 minutes and blocks read_committed; end it with: kafka-transactions abort --topic TOPIC --partition NUMBER --start-offset %d"
                   .formatted(oldest, oldest)));
     }
     oldestOpen = oldest;

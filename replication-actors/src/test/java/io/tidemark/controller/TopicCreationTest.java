@@ -82,8 +82,8 @@ class TopicCreationTest {
 
   @Test
   void partitionsAndReplicasHaveBounds() {
-    assertEquals(ErrorCode.INVALID_REQUEST, error("a", 0, 1, Map.of()));
-    assertEquals(ErrorCode.INVALID_REQUEST, error("a", 1_001, 1, Map.of()));
+    assertEquals(ErrorCode.INVALID_PARTITIONS, error("a", 0, 1, Map.of()));
+    assertEquals(ErrorCode.INVALID_PARTITIONS, error("a", 1_001, 1, Map.of()));
     assertEquals(ErrorCode.INVALID_REPLICATION_FACTOR, error("a", 1, 0, Map.of()));
     assertEquals(ErrorCode.INVALID_REPLICATION_FACTOR, error("a", 1, 4, Map.of()));
   }
@@ -93,7 +93,7 @@ class TopicCreationTest {
     for (int topic = 0; topic < 10; topic++) {
       assertEquals(ErrorCode.NONE, error("t" + topic, 1_000, 1, Map.of()));
     }
-    assertEquals(ErrorCode.INVALID_REQUEST, error("one-more", 1, 1, Map.of()));
+    assertEquals(ErrorCode.INVALID_PARTITIONS, error("one-more", 1, 1, Map.of()));
   }
 
   @Test
@@ -158,8 +158,9 @@ class TopicCreationTest {
 
     TopicCreated created = (TopicCreated) changes.records().get(0);
     assertEquals(
-        Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3", TopicConfig.RETENTION_TIME, "1 h"),
-        created.configs());
+        TopicConfig.parse(
+            Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3", TopicConfig.RETENTION_TIME, "1 h")),
+        MetadataImage.EMPTY.apply(0, created).topicsByName().get("orders").config());
   }
 
   @Test

@@ -4,6 +4,8 @@ import static io.tidemark.group.CoordinatorFixture.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.DeleteGroup;
 import io.tidemark.protocol.GroupRequest.DeleteOffsets;
 import io.tidemark.protocol.GroupRequest.DescribeGroup;
@@ -12,6 +14,7 @@ import io.tidemark.protocol.GroupRequest.Leave;
 import io.tidemark.protocol.GroupResponse.GroupDescribed;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GroupAdministrationTest {
@@ -54,5 +57,23 @@ class GroupAdministrationTest {
     assertEquals(
         "b", ((GroupDescribed) coordinator.ask(new DescribeGroup(GROUP))).members().get(0).id());
     assertEquals(List.of(), ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP))).offsets());
+  }
+
+  @Test
+  void the_offsets_of_a_group_always_fit_into_one_record() {
+    coordinator.topic(300);
+    List<ErrorCode> errors =
+        IntStream.range(0, 300).mapToObj(this::commitWithMetadata).distinct().toList();
+
+    assertEquals(List.of(ErrorCode.NONE, ErrorCode.INVALID_COMMIT_OFFSET_SIZE), errors);
+    assertEquals(ErrorCode.NONE, commitWithMetadata(0));
+  }
+
+  private ErrorCode commitWithMetadata(int partition) {
+    var offset =
+        new CommittedOffset(CoordinatorFixture.partition(partition), 1, 1, "m".repeat(4_096));
+    return coordinator
+        .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
+        .error();
   }
 }

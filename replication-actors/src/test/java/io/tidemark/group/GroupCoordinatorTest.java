@@ -6,6 +6,7 @@ import static io.tidemark.group.CoordinatorFixture.partition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
@@ -411,8 +412,7 @@ class GroupCoordinatorTest {
         ErrorCode.INVALID_REQUEST,
         coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, null, null, 10_000)).error());
     assertEquals(ErrorCode.INVALID_REQUEST, coordinator.commit("", 0, 1, -1).error());
-    assertEquals(
-        ErrorCode.INVALID_REQUEST, coordinator.ask(new GroupRequest.Leave(GROUP, null)).error());
+    assertThrows(NullPointerException.class, () -> new GroupRequest.Leave(GROUP, null));
   }
 
   @Test

@@ -94,4 +94,12 @@ class GroupRecordCodecTest {
     return assertThrows(IllegalArgumentException.class, () -> GroupRecordCodec.decode(bytes))
         .getMessage();
   }
+
+  @Test
+  void half_a_surrogate_pair_is_replaced() {
+    assertEquals(
+        new GroupRecord.GroupExpired(7, "a\ufffd"),
+        GroupRecordCodec.decode(
+            GroupRecordCodec.encode(new GroupRecord.GroupExpired(7, "a\ud83d"))));
+  }
 }

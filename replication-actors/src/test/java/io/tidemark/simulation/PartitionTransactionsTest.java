@@ -315,4 +315,19 @@ class PartitionTransactionsTest {
 
     assertEquals(ProducerStates.EMPTY, s.log(old).producers());
   }
+
+  @Test
+  void the_second_batch_of_a_legacy_producer_does_not_overtake_a_refused_first_one() {
+    TransactionalProducer old = s.init(new TransactionalProducer("old", -1, (short) -1, true));
+    assertEquals(
+        ErrorCode.INVALID_TXN_STATE,
+        s.await(s.send(s.leader(), s.request(old, 0, 0, "first"))).error());
+    s.ask(new AddPartitions(old, List.of(s.partition(0)), false));
+
+    assertEquals(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        s.await(s.send(s.leader(), s.request(old, 0, 1, "second"))).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.request(old, 0, 0, "first")).error());
+    assertEquals(ErrorCode.NONE, s.ask(s.request(old, 0, 1, "second")).error());
+  }
 }
