@@ -168,17 +168,24 @@ class SimulationTest {
    * others do; it only takes longer then.
    */
   private static final Map<Mutant, Long> TRY_FIRST =
-      Map.of(
-          Mutant.NAIVE_EPOCH_LOOKUP, 15L,
-          Mutant.VOTE_NOT_PERSISTED, 24L,
-          Mutant.COMMIT_PREVIOUS_EPOCH, 24L,
-          Mutant.ISR_EXPAND_WITHOUT_EPOCH_START, 18L,
-          Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 2538L,
-          Mutant.REFUSED_PROPOSAL_FORGOTTEN, 244L,
-          Mutant.LATEST_OFFSET_UNCONFIRMED, 45L,
-          Mutant.ACCEPT_LATE_FETCH_RESPONSE, 15L,
-          Mutant.FOLLOWER_HW_FROM_DIVERGING_RESPONSE, 15L,
-          Mutant.TOPIC_ID_IGNORED, 23L);
+      Map.ofEntries(
+          Map.entry(Mutant.NAIVE_EPOCH_LOOKUP, 15L),
+          Map.entry(Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 2538L),
+          Map.entry(Mutant.REFUSED_PROPOSAL_FORGOTTEN, 244L),
+          Map.entry(Mutant.LEO_BEFORE_PERSIST, 44L),
+          Map.entry(Mutant.VOTE_NOT_PERSISTED, 31L),
+          Map.entry(Mutant.COMMIT_PREVIOUS_EPOCH, 186L),
+          Map.entry(Mutant.REMOVAL_WITHOUT_MAJORITY, 45L),
+          Map.entry(Mutant.ACCEPT_LATE_FETCH_RESPONSE, 19L),
+          Map.entry(Mutant.FOLLOWER_HW_FROM_DIVERGING_RESPONSE, 43L),
+          Map.entry(Mutant.STALE_ALTER_PARTITION, 22L),
+          Map.entry(Mutant.TOPIC_ID_IGNORED, 58L),
+          Map.entry(Mutant.REMOVED_LOG_TAKEN_FOR_NEW, 40L),
+          Map.entry(Mutant.LEAD_AGAIN_AFTER_LOG_FAILURE, 122L),
+          Map.entry(Mutant.LOG_FAILURE_ENDS_HEARTBEATS, 24L),
+          Map.entry(Mutant.DAMAGED_LOG_THROWN_AWAY_TOO_EARLY, 106L),
+          Map.entry(Mutant.OLDER_TRANSACTION_JOINED, 61L),
+          Map.entry(Mutant.LEASE_FROM_ANSWER, 20L));
 
   /** Null when there is none. */
   private static Outcome firstViolation(Mutant mutant) {
