@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>tidemark-management</artifactId>
-  <description>Metrics of Tidemark for Micrometer, and health checks for Akka Management</description>
+  <description>Metrics, health checks, a dashboard and tracing</description>
 
   <dependencies>
     <dependency>
@@ -30,16 +30,26 @@
       <artifactId>micrometer-registry-prometheus</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The health checks need no class of it, so that applications without it can have the metrics. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-sdk-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- For the dashboard, its log levels, and tracing. The metrics need none of them. -->
     <dependency>
       <groupId>com.lightbend.akka.management</groupId>
       <artifactId>akka-management_${scala.binary}</artifactId>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 </project>

@@ -19,7 +19,9 @@ tests:
       - {series: 'tidemark_flush_duration_total{instance="a",le="+Inf"}', values: '0+100x720'}
       - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="0.016777216"}', values: '0+100x720'}
       - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="+Inf"}', values: '0+100x720'}
+      - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '5x720'}
     alert_rule_test:
+      - {eval_time: 700m, alertname: TidemarkGroupStalled, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkNoController, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsOffline, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsUnderMinIsr, exp_alerts: []}
@@ -103,3 +105,9 @@ tests:
       - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="4.294967296"}', values: '0+100x720'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkSlowWrites", alertstate="firing", severity="warning"})', eval_time: 718m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkGroupStalled
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '0+60x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkGroupStalled", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 1}]}

@@ -36,7 +36,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} nodes are down'
-          description: Start them again. A node that was removed for good stays registered, so silence the alert for it.
+          description: Start them again. Unregister a node that was removed for good.
       - alert: TidemarkUncleanElection
         expr: sum(increase(tidemark_leader_elections_unclean_total[10m])) > 0
         labels: {severity: critical}
@@ -78,3 +78,9 @@ groups:
         annotations:
           summary: 'Writes take {{ $value | humanizeDuration }} (p99)'
           description: Look for slow disks, and for replicas that are not in sync.
+      - alert: TidemarkGroupStalled
+        expr: max by (group) (tidemark_group_stalled_seconds) > 300
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
+          description: Its consumer hangs, or fails on a record. The dashboard names the member and the offset.

@@ -104,6 +104,7 @@ class ArchitectureTest {
           Map.entry(
               "broker",
               Set.of(
+                  "log",
                   "security",
                   "controller",
                   "coordinator",
@@ -162,6 +163,9 @@ class ArchitectureTest {
                   // The names of topics, in a node's copy of the metadata.
                   "controller",
                   "replica",
+                  "management",
+                  "management.status",
+                  "management.watch",
                   "cli.bench",
                   "cli.local",
                   "cluster",
@@ -183,6 +187,52 @@ class ArchitectureTest {
                   "protocol",
                   "record")),
           Map.entry("cli.attack", Set.of("cli.local", "channel", "wire", "protocol", "record")),
+          // What a cluster's state means; how it is collected; how it is served.
+          Map.entry(
+              "management.status", Set.of("broker", "controller", "replica", "protocol", "log")),
+          Map.entry(
+              "management.watch",
+              Set.of(
+                  "client",
+                  "management.status",
+                  "cluster",
+                  "broker",
+                  "controller",
+                  "request",
+                  "wire",
+                  "protocol",
+                  "journal",
+                  "journal.directory",
+                  "journal.metrics",
+                  "metrics")),
+          Map.entry(
+              "management.http",
+              Set.of(
+                  "management.watch",
+                  "management.status",
+                  "cluster",
+                  "client",
+                  "broker",
+                  "controller",
+                  "request",
+                  "protocol",
+                  "record")),
+          Map.entry(
+              "management",
+              Set.of(
+                  "controller",
+                  "management.http",
+                  "management.watch",
+                  "management.status",
+                  "cluster",
+                  "client",
+                  "broker",
+                  "request",
+                  "record",
+                  "journal",
+                  "journal.directory",
+                  "journal.metrics",
+                  "metrics")),
           // Sharded entities as an application has them.
           Map.entry("cli.accounts", Set.of()),
           Map.entry(
@@ -190,6 +240,7 @@ class ArchitectureTest {
 
   private static final Set<String> PURE =
       Set.of(
+          "management.status",
           "record",
           "protocol",
           "log",
@@ -227,6 +278,7 @@ class ArchitectureTest {
           Map.entry("replica.PeerLocator", "how the actor finds its peers"),
           Map.entry("replica.Peers", "the refs of the actor's peers"),
           Map.entry("replica.ReadAnswers", "reads for the actor, off its thread"),
+          Map.entry("replica.ReplicaOffsets", "a replica's offsets, for any thread"),
           Map.entry("replica.TailCache", "one budget for all of a node's replicas"),
           Map.entry("controller.ControllerReplica", "the controller's actor"),
           Map.entry("controller.CommittedMetadata", "reads for the actor, off its thread"),

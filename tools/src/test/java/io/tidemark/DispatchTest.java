@@ -30,6 +30,7 @@ class DispatchTest {
           Map.entry("PartitionLog LogEvent", "no others free space on the disk"),
           Map.entry("LogAccess LogEvent", "no others change what the cache holds"),
           Map.entry("FollowerRole LogEvent", "no others take records away"),
+          Map.entry("ControllerReplica ControllerRequest", "the others do not concern voters"),
           Map.entry("ControllerReplica QuorumEffect", "QuorumTransport sends the others"),
           Map.entry("QuorumTransport QuorumEffect", "ControllerReplica does the others"),
           Map.entry("ControllerReplica ReplicaEffect", "refused: a quorum does not want them"),

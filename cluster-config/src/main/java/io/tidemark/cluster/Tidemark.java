@@ -203,6 +203,11 @@ public final class Tidemark implements Extension {
     return broker;
   }
 
+  /** The actor system in which this node runs. */
+  public ActorSystem<?> system() {
+    return system;
+  }
+
   /** This node's storage, for its metrics. */
   public Storage storage() {
     return storage;

@@ -3,6 +3,7 @@ package io.tidemark.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.broker.BrokerStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
@@ -65,6 +66,11 @@ class ResponseVersionsTest {
 
   /** A broker that does not lead the partition any more. */
   private static final class Deposed implements BrokerApi {
+    @Override
+    public void status(Consumer<BrokerStatus> answer) {
+      throw new UnsupportedOperationException();
+    }
+
     @Override
     public MetadataImage image() {
       List<Integer> both = List.of(1, 2);

@@ -3,6 +3,7 @@ package io.tidemark.management;
 import akka.actor.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.management.status.ClusterHealth;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -1,12 +1,20 @@
 package io.tidemark.management;
 
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.tidemark.cluster.Failover;
+import io.tidemark.cluster.Failovers;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.management.status.ClusterHealth;
+import io.tidemark.management.status.History;
+import io.tidemark.management.watch.ClusterWatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Metrics of a node for Micrometer: {@code new TidemarkMetrics(node).bindTo(registry)}. Their names
@@ -17,12 +25,11 @@ import java.util.function.ToLongFunction;
  */
 public final class TidemarkMetrics implements MeterBinder {
   private final Tidemark node;
-  private final PartitionEvents events;
+  private final ClusterWatch watch;
 
   public TidemarkMetrics(Tidemark node) {
     this.node = node;
-    this.events = new PartitionEvents(node::isController);
-    node.observe(events);
+    this.watch = ClusterWatch.get(node.system());
   }
 
   @Override
@@ -30,6 +37,8 @@ public final class TidemarkMetrics implements MeterBinder {
     bindNode(registry);
     bindCluster(registry);
     bindEvents(registry);
+    bindFailovers(registry);
+    watch.onSnapshot(new LagMeters(registry)::update);
     new RequestMetrics(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }
@@ -92,23 +101,51 @@ public final class TidemarkMetrics implements MeterBinder {
   }
 
   private void bindEvents(MeterRegistry registry) {
-    event(registry, "leader.elections", "Leader elections", PartitionEvents::elections);
+    event(
+        registry,
+        "leader.elections",
+        "Leader elections",
+        History.Kind.ELECTED,
+        History.Kind.ELECTED_UNCLEANLY);
     event(
         registry,
         "leader.elections.unclean",
         "Elections of leaders that may lack acknowledged records",
-        PartitionEvents::uncleanElections);
-    event(registry, "isr.shrinks", "Replicas that left the ISR", PartitionEvents::shrinks);
-    event(registry, "isr.expands", "Replicas that joined the ISR", PartitionEvents::expands);
+        History.Kind.ELECTED_UNCLEANLY);
+    event(registry, "isr.shrinks", "Replicas that left the ISR", History.Kind.ISR_SHRANK);
+    event(registry, "isr.expands", "Replicas that joined the ISR", History.Kind.ISR_EXPANDED);
   }
 
   private void event(
-      MeterRegistry registry,
-      String name,
-      String description,
-      ToDoubleFunction<PartitionEvents> count) {
-    FunctionCounter.builder("tidemark." + name, events, count)
+      MeterRegistry registry, String name, String description, History.Kind... kinds) {
+    FunctionCounter.builder(
+            "tidemark." + name, watch, it -> Stream.of(kinds).mapToLong(it::count).sum())
         .description(description)
         .register(registry);
+  }
+
+  /** Each surviving node sees each fail-over, so take the maximum of these, not their sum. */
+  private void bindFailovers(MeterRegistry registry) {
+    FunctionTimer.builder(
+            "tidemark.entities.failovers",
+            node.failovers(),
+            Failovers::count,
+            it -> it.totalAway().toNanos(),
+            TimeUnit.NANOSECONDS)
+        .description("Fail-overs of entities, and how long the entities were away")
+        .register(registry);
+    lastFailover(registry, "broker", "The node that was fenced", Failover::brokerId);
+    lastFailover(registry, "controller", "The node that decided", Failover::controllerId);
+    lastFailover(
+        registry, "away.seconds", "Time without the entities", it -> it.away().toMillis() / 1e3);
+  }
+
+  private void lastFailover(
+      MeterRegistry registry, String name, String description, ToDoubleFunction<Failover> value) {
+    gauge(
+        registry,
+        "entities.last.failover." + name,
+        description + " in the last fail-over",
+        it -> it.failovers().recent().stream().mapToDouble(value).findFirst().orElse(Double.NaN));
   }
 }

@@ -10,6 +10,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.FreePorts;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.serialization.Serializer;
@@ -82,9 +83,7 @@ class ManagementTest {
   @Test
   void the_sums_over_all_nodes_describe_the_cluster() throws Exception {
     for (int id = 1; id <= 3; id++) {
-      PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-      new TidemarkMetrics(Tidemark.get(TIDEMARK.node(id))).bindTo(registry);
-      registries.add(registry);
+      bind(id);
     }
     TIDEMARK.createTopic("orders", 6);
     write();
@@ -103,8 +102,6 @@ class ManagementTest {
         healthy.get("tidemark_request_duration_total{le=\"+Inf\",request=\"Produce\"}"));
     assertTrue(healthy.get("tidemark_disk_free_bytes") > 0);
 
-    assertEquals(Set.of(), unknownNames(healthy.keySet()));
-
     int killed = Tidemark.get(TIDEMARK.node(1)).isController() ? 2 : 1;
     registries.remove(killed - 1);
     TIDEMARK.kill(killed);
@@ -117,6 +114,23 @@ class ManagementTest {
     assertEquals(0, degraded.get("tidemark_leader_elections_unclean_total"));
     TIDEMARK.restart(killed);
     await(it -> it.get("tidemark_partitions_under_replicated") == 0);
+    bind(killed);
+
+    TIDEMARK
+        .client()
+        .admin()
+        .setGroupOffsets("billing", Map.of(new TopicPartition("orders", 0), 5L))
+        .toCompletableFuture()
+        .join();
+    Map<String, Double> lagging =
+        await(it -> it.getOrDefault("tidemark_group_lag{group=\"billing\"}", 0.0) == 15);
+    assertEquals(Set.of(), unknownNames(lagging.keySet()));
+  }
+
+  private void bind(int id) {
+    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    new TidemarkMetrics(Tidemark.get(TIDEMARK.node(id))).bindTo(registry);
+    registries.add(registry);
   }
 
   /** Metrics that the alerts, the dashboard or the documentation use, and no node has. */
@@ -139,7 +153,7 @@ class ManagementTest {
         Producer.create(
             ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));
     for (int i = 0; i < 20; i++) {
-      orders.send(new ProducerRecord<>("orders", "" + i, "tea")).toCompletableFuture().join();
+      orders.send(new ProducerRecord<>("orders", 0, "" + i, "tea")).toCompletableFuture().join();
     }
   }
 

@@ -91,4 +91,7 @@ public interface BrokerApi {
    */
   void describeReplica(
       Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer);
+
+  /** The state of this broker and its replicas. Authorize whoever gets to see it. */
+  void status(Consumer<BrokerStatus> answer);
 }

@@ -9,6 +9,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.controller.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.ControllerReplica.ImageChanged;
+import io.tidemark.controller.ControllerReplica.VotersKnown;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.protocol.ControllerRequest;
@@ -75,6 +76,10 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   record Group(GroupRequest request, Consumer<GroupResponse> answer)
       implements BrokerMessage.Local {}
 
+  /** Requests the state of this broker, for monitoring. */
+  record Inspect(MetadataImage image, Consumer<BrokerStatus> answer)
+      implements BrokerMessage.Local {}
+
   /** The controlled shutdown is complete. */
   public record Left() {}
 
@@ -127,6 +132,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final LogShelf shelf;
   private final BrokerCore core;
   private final ClockCheck clock = new ClockCheck();
+  private final StatusBoard board = new StatusBoard();
   private final ActorRef<ControllerAnswered> answers;
   private final ActorRef<CoordinatorsActor.Command> coordinators;
   private final RequestGate gate;
@@ -211,6 +217,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
         .onMessage(ReplicaErased.class, it -> run(new BrokerInput.ReplicaErased(it.partition())))
         .onMessage(
             PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
+        .onMessage(VotersKnown.class, this::onVotersKnown)
+        .onMessage(Inspect.class, this::onInspect)
         .onMessage(Leave.class, this::onLeave)
         .onMessage(Tick.class, this::onTick)
         .build();
@@ -224,6 +232,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onControllerMoved(ControllerMoved moved) {
     controller = moved.transport();
+    board.controllerMoved(moved.leader());
     controllerObserver.accept(moved.address());
     return run(new BrokerInput.ControllerMoved(moved.leader(), controller != null));
   }
@@ -299,6 +308,19 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
         new BrokerInput.ControllerAnswered(said.answer().requestId(), said.answer().response()));
   }
 
+  private Behavior<BrokerMessage> onVotersKnown(VotersKnown known) {
+    board.votersKnown(known.voters());
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onInspect(Inspect inspect) {
+    var states =
+        inspect.image().partitionsOn(self).stream()
+            .map(it -> running.status(it, core.failureOf(it), core.isDamaged(it)));
+    inspect.answer().accept(board.status(states.toList()));
+    return this;
+  }
+
   private Behavior<BrokerMessage> onLeave(Leave leave) {
     leaving.add(leave.replyTo());
     return run(new BrokerInput.LeaveRequested());
@@ -366,6 +388,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private void report(BrokerEffect.Report report) {
+    board.reported(report, System.currentTimeMillis());
     if (report.error()) {
       getContext().getLog().error(report.message());
     } else {

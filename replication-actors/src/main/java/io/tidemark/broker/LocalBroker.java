@@ -198,4 +198,9 @@ public final class LocalBroker implements BrokerApi {
             (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)),
             system.executionContext());
   }
+
+  @Override
+  public void status(Consumer<BrokerStatus> answer) {
+    broker.accept(new BrokerNode.Inspect(image(), guarded(answer)));
+  }
 }

@@ -55,7 +55,9 @@ final class CommittedMetadata {
 
   void wasRead(ByteBuffer batches) {
     reading = false;
-    becomes(MetadataFeed.apply(image, batches, quorum.highWatermark()));
+    MetadataChange change = MetadataFeed.change(image, batches, quorum.highWatermark());
+    becomes(change.after());
+    context.getSystem().classicSystem().getEventStream().publish(change);
   }
 
   void load(LogSnapshot snapshot) {

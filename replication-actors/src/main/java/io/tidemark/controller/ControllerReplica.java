@@ -68,6 +68,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       int leader, String address, Consumer<ReplicaMessage.ControllerAsk> transport)
       implements BrokerMessage.Local {}
 
+  /** Tells this node's broker who votes. */
+  public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
+
   /** Another node saw the end of this broker's process. */
   public record Suspect(int voterId) implements ReplicaMessage.Local {}
 
@@ -129,9 +132,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             setup.place(),
             PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
             context.messageAdapter(PartitionLog.Notice.class, LogSaid::new));
-    this.metadata =
-        new CommittedMetadata(
-            context, quorum, log, newer -> setup.broker().tell(new ImageChanged(newer)));
+    this.metadata = new CommittedMetadata(context, quorum, log, this::imageChanged);
     this.reads =
         new ReadAnswers(
             context, () -> "the metadata log", setup.member().self(), log, pendingRequests);
@@ -210,6 +211,12 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (quorum.isLeader() && ask.request() instanceof ControllerRequest.DescribeQuorum) {
       pendingRequests.answer(
           token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
+    } else if (active
+        && ask.request() instanceof ControllerRequest.UnregisterBroker gone
+        && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
+      String reason = "broker %d is a voter; remove the voter first";
+      pendingRequests.answer(
+          token, Refusal.refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
     } else {
       control(new ControllerInput.Requested(token, ask.request()));
     }
@@ -425,6 +432,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     if (active || known.leaderId() != setup.member().self()) {
       tellBroker(known.leaderId());
     }
+  }
+
+  private void imageChanged(MetadataImage newer) {
+    setup.broker().tell(new VotersKnown(quorum.voters()));
+    setup.broker().tell(new ImageChanged(newer));
   }
 
   private void tellBroker(int leader) {

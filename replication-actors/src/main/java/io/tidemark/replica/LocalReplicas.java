@@ -21,7 +21,8 @@ public final class LocalReplicas {
       "the replica has stopped; it is unknown whether the record was written";
 
   /** A running replica and its unanswered requests. */
-  private record Running(ActorRef<ReplicaMessage> ref, Set<Pending<?>> pending) {}
+  private record Running(
+      ActorRef<ReplicaMessage> ref, Set<Pending<?>> pending, ReplicaOffsets offsets) {}
 
   /**
    * A request and its answer. The thread that removes it from the replica's set sends the answer,
@@ -44,8 +45,11 @@ public final class LocalReplicas {
 
   private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
 
-  void enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
-    running.put(partition, new Running(replica, ConcurrentHashMap.newKeySet()));
+  /** Returns where the replica publishes its offsets. */
+  ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+    ReplicaOffsets offsets = new ReplicaOffsets();
+    running.put(partition, new Running(replica, ConcurrentHashMap.newKeySet(), offsets));
+    return offsets;
   }
 
   /** Removes a replica, unless a new one of the same partition has already been added. */
@@ -106,5 +110,12 @@ public final class LocalReplicas {
       // The replica may have stopped before this request was added, and would not answer it.
       refuse(found, pending);
     }
+  }
+
+  /** A replica's offsets, with what its broker knows about its log. */
+  public ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
+    Running found = running.get(partition);
+    return (found == null ? new ReplicaOffsets() : found.offsets())
+        .status(partition, failure, damaged);
   }
 }

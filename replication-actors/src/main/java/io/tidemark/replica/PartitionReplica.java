@@ -128,6 +128,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final PendingRequests pendingRequests;
   private final ReadAnswers reads;
   private final DeadlineTimer deadline;
+  private final ReplicaOffsets offsets;
   private final DelayedWakeUps wakeUps = new DelayedWakeUps();
   private final ActorRef<BrokerMessage.ControllerAnswered> controllerAnswers;
   private long unansweredFetch = -1;
@@ -160,7 +161,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.reads =
         new ReadAnswers(
             context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
-    node.running().enter(partition, context.getSelf());
+    this.offsets = node.running().enter(partition, context.getSelf());
     timers.startTimerWithFixedDelay(
         new CheckRetention(), Duration.ofMillis(node.settings().retentionCheckMs()));
   }
@@ -398,6 +399,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
     deadline.schedule(core.nextDeadline(now), now);
     wakeUps.advanced(core.highWatermark());
+    offsets.update(core);
     return this;
   }
 

@@ -41,7 +41,13 @@ final class Demo {
   private static final long POLL_MILLIS = 50;
 
   /** The arguments of the demo. */
-  record Plan(List<Path> files, int nodes, int partitions, Acks acks, DemoCommand.Fault fault) {}
+  record Plan(
+      List<Path> files,
+      int nodes,
+      int partitions,
+      Acks acks,
+      DemoCommand.Fault fault,
+      boolean watch) {}
 
   private final Plan plan;
   private final Path dir;
@@ -54,6 +60,7 @@ final class Demo {
   private TidemarkClient client;
   private DemoLedger ledger;
   private long rejected;
+  private DemoAudience audience;
 
   Demo(Plan plan, Path dir) throws IOException {
     this.plan = plan;
@@ -84,12 +91,18 @@ final class Demo {
     nodes =
         new NodeProcesses(
             dir, plan.nodes(), new NodeProcesses.Launch(Main.class, Demo::jvmOptionsOf));
+    if (plan.watch()) {
+      nodes.withHttp();
+    }
     cluster = new ProcessCluster(nodes, progress);
     client = cluster.client();
     cluster.awaitNodes();
     await(
         client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
     TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
+    if (plan.watch()) {
+      audience = new DemoAudience(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
+    }
     send(records);
     int killedBroker = killed.get(1, TimeUnit.MINUTES);
     if (killedBroker > 0) {
@@ -107,6 +120,9 @@ final class Demo {
     DemoCheck check = new DemoCheck(client, after, ledger);
     check.run(progress);
     progress.end();
+    if (plan.watch()) {
+      audience.linger();
+    }
     return result(before, after, check, killedBroker, restored);
   }
 
@@ -215,6 +231,9 @@ final class Demo {
   private void send(
       Producer<ByteBuffer, byte[]> producer, byte[] value, Semaphore room, int records)
       throws InterruptedException {
+    if (plan.watch()) {
+      audience.pace(ledger.sent(), records);
+    }
     int cost = Math.min(value.length + 100, MAX_WAITING_BYTES);
     while (!room.tryAcquire(cost, POLL_MILLIS, TimeUnit.MILLISECONDS)) {
       progress.show("acknowledged", ledger.acked(), records);

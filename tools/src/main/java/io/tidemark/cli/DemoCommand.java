@@ -83,6 +83,9 @@ final class DemoCommand implements Callable<Integer> {
           "Where the nodes keep everything, empty or new; kept (default: a temporary one).")
   private Path dir;
 
+  @Option(names = "--watch", description = "Opens the dashboard in a browser, and runs slowly.")
+  private boolean watch;
+
   @Option(names = "--json", description = "Ends with one line of JSON.")
   private boolean json;
 
@@ -107,7 +110,8 @@ final class DemoCommand implements Callable<Integer> {
     check(!input.isEmpty(), "the project's own sources were not found; name a FILE");
     Demo demo =
         new Demo(
-            new Demo.Plan(input, nodes, partitions, AcksOption.parse(acks, this::wrong), fault()),
+            new Demo.Plan(
+                input, nodes, partitions, AcksOption.parse(acks, this::wrong), fault(), watch),
             dir);
     DemoResult result = demo.run();
     result.print(System.out);

@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
         "%nbin/tidemark simulate --help: whole clusters in virtual time, with all their faults.",
     subcommands = {
       NodeCommand.class,
+      StatusCommand.class,
       DemoCommand.class,
       LogCommand.class,
       QuorumCommand.class,

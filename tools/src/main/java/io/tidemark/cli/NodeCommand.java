@@ -12,6 +12,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.management.watch.NodeReporter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -81,6 +82,15 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--kafka", description = "The port for Kafka's clients (default: none).")
   private int kafka;
 
+  @Option(
+      names = "--http",
+      paramLabel = "PORT",
+      description = "The management port: /tidemark/, /alive, /ready and /metrics (default: none).")
+  private int http;
+
+  @Option(names = "--http-changes", description = "Allows changes through the management port.")
+  private boolean httpChanges;
+
   @Option(names = "--config", description = "Further settings, in HOCON.")
   private Path config;
 
@@ -90,7 +100,10 @@ final class NodeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException, ExecutionException {
     Config settings = settings();
-    checkPortIsFree();
+    checkPortIsFree("--port", port);
+    if (http != 0) {
+      checkPortIsFree("--http", http);
+    }
     endWithParent();
     while (runOnce(settings)) {
       System.out.println(
@@ -122,6 +135,11 @@ final class NodeCommand implements Callable<Integer> {
                 refusal.set(reason);
                 system.terminate();
               });
+      // Also without a port of its own, a node reports to the dashboards of the others.
+      NodeReporter.get(system);
+      if (http != 0) {
+        ManagementPort.open(system);
+      }
     } catch (RuntimeException e) {
       // What is wrong is told in one line; what the actors say while they end would bury it.
       ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
@@ -161,7 +179,7 @@ final class NodeCommand implements Callable<Integer> {
     own.put("tidemark.broker.id", id);
     own.put("tidemark.broker.rack", rack);
     own.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
-    own.put("akka.remote.artery.canonical.port", checkPort());
+    own.put("akka.remote.artery.canonical.port", checkPort("--port", port));
     own.put("akka.remote.artery.canonical.hostname", host);
     if (insecure) {
       own.put("tidemark.security.insecure", true);
@@ -173,6 +191,9 @@ final class NodeCommand implements Callable<Integer> {
       own.put("tidemark.kafka.port", kafka);
       own.put("tidemark.kafka.host", host);
       own.put("tidemark.kafka.allow-insecure", insecure);
+    }
+    if (http != 0) {
+      own.putAll(ManagementPort.settings(host, checkPort("--http", http), httpChanges));
     }
     seeds.forEach(this::checkSeed);
     Config defaults =
@@ -205,21 +226,21 @@ final class NodeCommand implements Callable<Integer> {
     return ConfigFactory.parseFile(config.toFile());
   }
 
-  private int checkPort() {
+  private int checkPort(String option, int port) {
     if (port < 1 || port > 65_535) {
-      throw wrong("--port " + port + "; allowed: 1 to 65535");
+      throw wrong(option + " " + port + "; allowed: 1 to 65535");
     }
     return port;
   }
 
   /** Before Akka finds out, with a page of stack traces. */
-  private void checkPortIsFree() {
+  private void checkPortIsFree(String option, int port) {
     try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getByName(host))) {
       probe.getLocalPort();
     } catch (IOException e) {
       throw new IllegalStateException(
-          "cannot listen on %s:%d: %s; stop what uses it, or give another --port"
-              .formatted(host, port, e.getMessage()),
+          "cannot listen on %s:%d: %s; stop what uses it, or give another %s"
+              .formatted(host, port, e.getMessage(), option),
           e);
     }
   }

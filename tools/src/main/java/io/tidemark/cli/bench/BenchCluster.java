@@ -66,7 +66,20 @@ final class BenchCluster {
   static Figures run(
       ClusterOptions options, NodeOptions settings, Progress progress, Benchmark benchmark)
       throws Exception {
-    BenchCluster bench = new BenchCluster(options, settings, progress);
+    return run(new BenchCluster(options, settings, progress), progress, benchmark);
+  }
+
+  /** The same with management ports, and so with all metrics. */
+  static Figures runWithHttp(
+      ClusterOptions options, List<String> settings, Progress progress, Benchmark benchmark)
+      throws Exception {
+    BenchCluster bench = new BenchCluster(options, (nodes, id) -> settings, progress);
+    bench.nodes.withHttp();
+    return run(bench, progress, benchmark);
+  }
+
+  private static Figures run(BenchCluster bench, Progress progress, Benchmark benchmark)
+      throws Exception {
     Runtime.getRuntime().addShutdownHook(bench.cleaner);
     try {
       bench.cluster =

@@ -31,6 +31,7 @@ import picocli.CommandLine.Command;
       AttackCommand.class,
       EntitiesFailoverCommand.class,
       CatchUpCommand.class,
+      MetricsCommand.class,
       IdleCommand.class
     })
 public final class BenchCommand implements Runnable {

@@ -46,6 +46,7 @@ public final class NodeProcesses implements AutoCloseable {
   /** Those that should run. */
   private final Map<Integer, Process> processes = new HashMap<>();
 
+  private boolean http;
   private boolean closed;
 
   public NodeProcesses(Path dir, int count, Launch launch) {
@@ -73,6 +74,16 @@ public final class NodeProcesses implements AutoCloseable {
 
   public List<String> addresses() {
     return addresses;
+  }
+
+  /** Gives each node a management port. Call it before they start. */
+  public synchronized void withHttp() {
+    http = true;
+  }
+
+  /** {@code host:port} of a node's management port. */
+  public String httpOf(int id) {
+    return "127.0.0.1:" + ports.get(ports.size() - id);
   }
 
   public int count() {
@@ -116,6 +127,9 @@ public final class NodeProcesses implements AutoCloseable {
             String.valueOf(ProcessHandle.current().pid()),
             "--seed"));
     command.addAll(addresses);
+    if (http) {
+      command.add("--http=" + ports.get(ports.size() - id));
+    }
     processes.put(
         id,
         new ProcessBuilder(command)

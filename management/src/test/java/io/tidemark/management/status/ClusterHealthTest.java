@@ -1,4 +1,4 @@
-package io.tidemark.management;
+package io.tidemark.management.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

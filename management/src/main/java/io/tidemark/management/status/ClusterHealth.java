@@ -1,4 +1,4 @@
-package io.tidemark.management;
+package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
@@ -13,7 +13,7 @@ import io.tidemark.controller.Topic;
  * @param underReplicated partitions with a replica that is not in sync
  * @param underMinIsr partitions that reject writes with {@code acks = all}; offline ones count, too
  */
-record ClusterHealth(
+public record ClusterHealth(
     long brokers,
     long fenced,
     long partitions,
@@ -21,7 +21,7 @@ record ClusterHealth(
     long underReplicated,
     long underMinIsr) {
 
-  static ClusterHealth of(MetadataImage image) {
+  public static ClusterHealth of(MetadataImage image) {
     long offline = 0;
     long underReplicated = 0;
     long underMinIsr = 0;
@@ -41,18 +41,18 @@ record ClusterHealth(
         underMinIsr);
   }
 
-  static long ledBy(int broker, MetadataImage image) {
+  public static long ledBy(int broker, MetadataImage image) {
     return image.partitions().values().stream().filter(it -> it.leader() == broker).count();
   }
 
   /** Whether all replicas of a broker are in sync. */
-  static boolean isInSync(int broker, MetadataImage image) {
+  public static boolean isInSync(int broker, MetadataImage image) {
     var assigned = image.assignments().get(broker);
     return assigned == null
         || assigned.stream().allMatch(it -> image.partition(it).isr().contains(broker));
   }
 
-  static long replicasOn(int broker, MetadataImage image) {
+  public static long replicasOn(int broker, MetadataImage image) {
     var assigned = image.assignments().get(broker);
     return assigned == null ? 0 : assigned.size();
   }

@@ -1,0 +1,116 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: tidemark
+spec:
+  clusterIP: None
+  # Nodes must find each other before any of them can be ready.
+  publishNotReadyAddresses: true
+  selector: {app: tidemark}
+  ports:
+    - {name: management, port: 8558}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: tidemark
+spec:
+  serviceName: tidemark
+  replicas: 3
+  # The first pod is not ready until the other voters run.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: tidemark}
+  template:
+    metadata:
+      labels: {app: tidemark}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8558"}
+    spec:
+      # A node hands its partitions over before it ends.
+      terminationGracePeriodSeconds: 60
+      securityContext: {runAsNonRoot: true, fsGroup: 1000}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app: tidemark}
+      containers:
+        - name: tidemark
+          image: tidemark:local
+          env:
+            - name: INDEX
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            # With ready-in-sync, a rolling update waits for the replicas of each pod.
+            - name: JDK_JAVA_OPTIONS
+              value: >-
+                -Xmx1g
+                -Dtidemark.management.ready-in-sync=on
+                -Dtidemark.management.principal=operator
+                -Dakka.management.http.bind-hostname=0.0.0.0
+          args:
+            - node
+            - --id=$(INDEX)
+            - --dir=/data/node
+            - --host=tidemark-$(INDEX).tidemark
+            - --port=25520
+            - --http=8558
+            # Only the network policy below protects the ports.
+            - --insecure
+            - --seed
+            - tidemark-0.tidemark:25520
+            - tidemark-1.tidemark:25520
+            - tidemark-2.tidemark:25520
+          ports:
+            - {name: management, containerPort: 8558}
+          # Recovery after a crash can take minutes.
+          startupProbe:
+            httpGet: {path: /alive, port: management}
+            periodSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: {path: /alive, port: management}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: management}
+            periodSeconds: 2
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: tidemark
+spec:
+  # Writes and the controller need two of the three nodes.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: tidemark}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: tidemark
+spec:
+  podSelector:
+    matchLabels: {app: tidemark}
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {app: tidemark}
+    - from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: monitoring}
+      ports:
+        - port: 8558

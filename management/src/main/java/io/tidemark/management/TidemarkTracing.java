@@ -1,0 +1,109 @@
+package io.tidemark.management;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanBuilder;
+import io.opentelemetry.api.trace.SpanKind;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.Tracer;
+import io.opentelemetry.context.Context;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordMetadata;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Spans for OpenTelemetry around writing and processing records. A record carries its trace in the
+ * W3C headers {@code traceparent} and {@code tracestate}. Thread-safe.
+ */
+public final class TidemarkTracing {
+  private static final String PARTITION = "messaging.destination.partition.id";
+  private static final String OFFSET = "messaging.tidemark.offset";
+
+  private final Tracer tracer;
+
+  public TidemarkTracing(OpenTelemetry telemetry) {
+    this.tracer = telemetry.getTracer("io.tidemark");
+  }
+
+  /** Sends a record in a child of the current span, which ends with the acknowledgement. */
+  public <K, V> CompletionStage<RecordMetadata> send(
+      Producer<K, V> producer, ProducerRecord<K, V> record) {
+    Span span = span("send", record.topic(), SpanKind.PRODUCER).startSpan();
+    return within(
+        span,
+        () ->
+            producer
+                .send(TraceHeaders.inject(span, record))
+                .thenApply(
+                    written -> {
+                      span.setAttribute(PARTITION, String.valueOf(written.partition()));
+                      span.setAttribute(OFFSET, written.offset());
+                      return written;
+                    }));
+  }
+
+  /**
+   * Returns the record with the current trace, for a producer's sink or flow. Its span marks the
+   * creation of the record, and ends at once.
+   */
+  public <K, V> ProducerRecord<K, V> traced(ProducerRecord<K, V> record) {
+    Span span = span("create", record.topic(), SpanKind.PRODUCER).startSpan();
+    span.end();
+    return TraceHeaders.inject(span, record);
+  }
+
+  /**
+   * Processes a record in a child of the span that wrote it. The span is the current one while
+   * {@code work} is called, and ends with its result. A record without a valid trace starts one.
+   */
+  public <T> CompletionStage<T> process(
+      ConsumerRecord<?, ?> record, Supplier<CompletionStage<T>> work) {
+    Span span =
+        span("process", record.topic(), SpanKind.CONSUMER)
+            .setParent(TraceHeaders.extract(record.headers()))
+            .setAttribute(PARTITION, String.valueOf(record.partition()))
+            .setAttribute(OFFSET, record.offset())
+            .startSpan();
+    return within(span, work);
+  }
+
+  private SpanBuilder span(String operation, String topic, SpanKind kind) {
+    return tracer
+        .spanBuilder(operation + " " + topic)
+        .setSpanKind(kind)
+        .setAttribute("messaging.system", "tidemark")
+        .setAttribute("messaging.operation.name", operation)
+        .setAttribute("messaging.operation.type", operation)
+        .setAttribute("messaging.destination.name", topic);
+  }
+
+  private static <T> CompletionStage<T> within(Span span, Supplier<CompletionStage<T>> work) {
+    try {
+      return Context.current()
+          .with(span)
+          .wrapSupplier(work)
+          .get()
+          .whenComplete((result, failure) -> end(span, failure));
+    } catch (RuntimeException e) {
+      end(span, e);
+      throw e;
+    }
+  }
+
+  private static void end(Span span, Throwable failure) {
+    if (failure != null) {
+      Throwable cause =
+          failure instanceof CompletionException && failure.getCause() != null
+              ? failure.getCause()
+              : failure;
+      span.recordException(cause)
+          .setStatus(StatusCode.ERROR)
+          .setAttribute("error.type", cause.getClass().getName());
+    }
+    span.end();
+  }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.propagation.TextMapGetter;
+import io.opentelemetry.context.propagation.TextMapPropagator;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.record.Header;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A W3C trace context in the headers of a record. */
+final class TraceHeaders implements TextMapGetter<List<Header>> {
+  private static final TextMapPropagator W3C = W3CTraceContextPropagator.getInstance();
+
+  private TraceHeaders() {}
+
+  /** Replaces the trace that a forwarded record already has, unless tracing is off. */
+  static <K, V> ProducerRecord<K, V> inject(Span span, ProducerRecord<K, V> record) {
+    if (!span.getSpanContext().isValid()) {
+      return record;
+    }
+    List<Header> headers = new ArrayList<>(record.headers());
+    headers.removeIf(it -> W3C.fields().contains(it.key()));
+    W3C.inject(
+        Context.root().with(span),
+        headers,
+        (all, key, value) -> all.add(new Header(key, ByteBuffer.wrap(value.getBytes(UTF_8)))));
+    return new ProducerRecord<>(
+        record.topic(),
+        record.partition(),
+        record.timestamp(),
+        record.key(),
+        record.value(),
+        headers);
+  }
+
+  static Context extract(List<Header> headers) {
+    return W3C.extract(Context.root(), headers, new TraceHeaders());
+  }
+
+  @Override
+  public Iterable<String> keys(List<Header> headers) {
+    return headers.stream().map(Header::key).toList();
+  }
+
+  @Override
+  public String get(List<Header> headers, String key) {
+    return headers.stream()
+        .filter(it -> it.key().equals(key) && it.value() != null)
+        .reduce((earlier, later) -> later)
+        .map(it -> UTF_8.decode(it.value().duplicate()).toString())
+        .orElse(null);
+  }
+}

@@ -1,0 +1,152 @@
+package io.tidemark.management.http;
+
+import akka.actor.typed.ActorSystem;
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.StatusCode;
+import akka.http.javadsl.model.StatusCodes;
+import akka.http.javadsl.model.headers.RawHeader;
+import akka.http.javadsl.server.Directives;
+import akka.http.javadsl.server.PathMatchers;
+import akka.http.javadsl.server.Route;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.request.Caller;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The page and its API for one caller. Changes use PUT and DELETE, because browsers do not let
+ * other web sites send those.
+ */
+public final class DashboardRoutes {
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.tidemark.audit");
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String ROOT = "tidemark";
+
+  private final ActorSystem<?> system;
+  private final Caller caller;
+  private final boolean readOnly;
+
+  public DashboardRoutes(ActorSystem<?> system, Caller caller, boolean readOnly) {
+    this.system = system;
+    this.caller = caller;
+    this.readOnly = readOnly;
+  }
+
+  public Route all() {
+    return Directives.pathPrefix(
+        ROOT,
+        () ->
+            Directives.concat(
+                Directives.pathEndOrSingleSlash(
+                    () -> Directives.get(() -> Directives.complete(Page.RESPONSE))),
+                Directives.path(
+                    PathMatchers.segment("api").slash(PathMatchers.segment()),
+                    name ->
+                        Directives.extractRequest(
+                            request -> Directives.completeWithFuture(answer(name, request))))));
+  }
+
+  public static Route refuseAll(String reason) {
+    return Directives.pathPrefix(
+        ROOT, () -> Directives.complete(failure(new Refusal(StatusCodes.FORBIDDEN, reason))));
+  }
+
+  private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
+    String method = request.method().value();
+    Visit visit = new Visit(Tidemark.get(system), caller, request.getUri().query().toMap());
+    return CompletableFuture.completedFuture(visit)
+        .thenCompose(
+            it -> {
+              it.require(Access.cluster(Operation.DESCRIBE));
+              return (method.equals("GET") ? read(name, it) : change(method + " " + name, it))
+                  .thenApplyAsync(
+                      result -> json(StatusCodes.OK, result), system.executionContext());
+            })
+        .exceptionally(DashboardRoutes::failure)
+        .thenApply(
+            response -> {
+              if (!method.equals("GET") && response.status().isSuccess()) {
+                AUDIT.info(
+                    "{} at the dashboard: {} {}: done",
+                    caller.user(),
+                    method,
+                    request.getUri().toRelative());
+              }
+              return response;
+            });
+  }
+
+  private CompletionStage<?> read(String name, Visit visit) {
+    return switch (name) {
+      case "status" -> now().thenApply(ClusterWatch.Snapshot::status);
+      case "topics" -> now().thenApply(it -> Tables.topics(visit, it));
+      case "partitions" -> now().thenApply(it -> Tables.partitions(visit, it));
+      case "groups" -> now().thenApply(it -> Tables.groups(visit, it));
+      case "group" -> now().thenApply(it -> Tables.group(visit, it));
+      case "records" -> RecordSearch.run(visit, system);
+      case "log-levels" ->
+          CompletableFuture.completedFuture(
+              Map.of("readOnly", readOnly, "levels", LogLevels.all()));
+      default -> throw unknown("GET " + name);
+    };
+  }
+
+  private CompletionStage<?> change(String call, Visit visit) {
+    if (readOnly) {
+      throw new Refusal(
+          StatusCodes.FORBIDDEN,
+          "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
+    }
+    return switch (call) {
+      case "PUT log-levels" -> CompletableFuture.completedFuture(LogLevels.set(visit));
+      case "PUT voters" -> Repairs.control(visit, ControllerRequest.AddVoter::new);
+      case "DELETE voters" -> Repairs.control(visit, ControllerRequest.RemoveVoter::new);
+      case "DELETE nodes" -> Repairs.control(visit, ControllerRequest.UnregisterBroker::new);
+      case "DELETE records" -> Repairs.deleteRecords(visit);
+      default -> throw unknown(call);
+    };
+  }
+
+  private CompletionStage<ClusterWatch.Snapshot> now() {
+    return ClusterWatch.get(system).snapshot();
+  }
+
+  private static Refusal unknown(String call) {
+    return new Refusal(
+        StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/dashboard.md");
+  }
+
+  private static HttpResponse failure(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    StatusCode status =
+        cause instanceof Refusal refusal ? refusal.status() : StatusCodes.SERVICE_UNAVAILABLE;
+    return json(
+        status, Map.of("error", Objects.requireNonNullElse(cause.getMessage(), cause.toString())));
+  }
+
+  private static HttpResponse json(StatusCode status, Object content) {
+    try {
+      return HttpResponse.create()
+          .withStatus(status)
+          .addHeader(RawHeader.create("Cache-Control", "no-store"))
+          .addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
+          .withEntity(ContentTypes.APPLICATION_JSON, JSON.writeValueAsBytes(content));
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package io.tidemark.management.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorSystem;
+import akka.http.javadsl.model.StatusCodes;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.IsolationLevel;
+import java.nio.ByteBuffer;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Reads some records of a partition: from an offset, from a time, with a key, or the last ones.
+ * Logs have no index of keys. So a search reads for a second, and says where to continue.
+ */
+final class RecordSearch {
+  private static final int MAX_RECORDS = 50;
+  private static final int MAX_HEADERS = 20;
+  private static final int SHOWN_BYTES = 2_000;
+  private static final Duration SCAN = Duration.ofSeconds(1);
+
+  /** Each search holds a fetch in memory. */
+  private static final Semaphore SEARCHES = new Semaphore(8);
+
+  /**
+   * @param next the first offset that was not looked at
+   * @param end the last stable offset
+   * @param partitions how many the topic has
+   */
+  record Found(List<Shown> records, long next, long end, int partitions) {}
+
+  record Shown(
+      int partition, long offset, long timeMs, String key, String value, List<String> headers) {}
+
+  private RecordSearch() {}
+
+  static CompletionStage<Found> run(Visit visit, ActorSystem<?> system) {
+    TopicPartition at = visit.partition(Operation.READ);
+    if (!SEARCHES.tryAcquire()) {
+      throw new Refusal(
+          StatusCodes.TOO_MANY_REQUESTS, "Too many searches run on this node; try again");
+    }
+    return visit
+        .node()
+        .client()
+        .reader(at.topic(), at.partition(), IsolationLevel.READ_COMMITTED)
+        .thenCompose(
+            reader ->
+                reader
+                    .latest()
+                    .thenCompose(
+                        end ->
+                            start(visit, reader, end)
+                                .thenCompose(from -> scan(visit, reader, from, end, system)))
+                    .whenComplete((found, failure) -> reader.close()))
+        .whenComplete((found, failure) -> SEARCHES.release());
+  }
+
+  private static CompletionStage<Long> start(Visit visit, PartitionReader reader, long end) {
+    if (visit.has("offset")) {
+      long offset = visit.number("offset", Long.MAX_VALUE);
+      return reader.earliest().thenApply(first -> Math.max(first, offset));
+    } else if (visit.has("time")) {
+      return reader.firstSince(timeOf(visit)).thenApply(it -> it.orElse(end));
+    }
+    return reader
+        .earliest()
+        .thenApply(first -> visit.has("key") ? first : Math.max(first, end - MAX_RECORDS));
+  }
+
+  private static Instant timeOf(Visit visit) {
+    try {
+      return Instant.parse(visit.text("time"));
+    } catch (DateTimeException e) {
+      throw visit.wrong("time", "a time such as 2025-01-31T12:00:00Z");
+    }
+  }
+
+  private static CompletionStage<Found> scan(
+      Visit visit, PartitionReader reader, long from, long end, ActorSystem<?> system) {
+    int partitions = visit.node().broker().image().partitionsOf(visit.text("topic")).size();
+    if (from >= end) {
+      return CompletableFuture.completedFuture(new Found(List.of(), end, end, partitions));
+    }
+    ByteBuffer key = visit.has("key") ? UTF_8.encode(visit.text("key")) : null;
+    AtomicLong next = new AtomicLong(from);
+    return reader
+        .source(from, end)
+        .map(Optional::of)
+        // The log may end with transaction markers, so its end needs an element of its own.
+        .concat(Source.single(Optional.<ConsumerRecord<ByteBuffer, ByteBuffer>>empty()))
+        .takeWithin(SCAN)
+        .filter(
+            it -> {
+              next.set(it.map(record -> record.offset() + 1).orElse(end));
+              return it.isPresent() && (key == null || key.equals(it.get().key()));
+            })
+        .take(MAX_RECORDS)
+        .map(it -> show(it.orElseThrow()))
+        .runWith(Sink.seq(), system)
+        // The stream may have looked at a record beyond the last one that it took.
+        .thenApply(
+            found ->
+                new Found(
+                    found,
+                    found.size() == MAX_RECORDS
+                        ? found.get(MAX_RECORDS - 1).offset() + 1
+                        : next.get(),
+                    end,
+                    partitions));
+  }
+
+  private static Shown show(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+    List<String> headers =
+        record.headers().stream()
+            .limit(MAX_HEADERS)
+            .map(it -> show(UTF_8.encode(it.key())) + ": " + show(it.value()))
+            .toList();
+    return new Shown(
+        record.partition(),
+        record.offset(),
+        record.timestamp(),
+        show(record.key()),
+        show(record.value()),
+        headers);
+  }
+
+  /** The first bytes as text if they are text, otherwise in hexadecimal. */
+  private static String show(ByteBuffer content) {
+    if (content == null) {
+      return null;
+    }
+    byte[] bytes = new byte[Math.min(content.remaining(), SHOWN_BYTES)];
+    content.duplicate().get(bytes);
+    boolean isWhole = bytes.length == content.remaining();
+    java.nio.CharBuffer text = java.nio.CharBuffer.allocate(bytes.length);
+    boolean isText =
+        !UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, isWhole).isError()
+            && text.flip().chars().noneMatch(it -> it < ' ' && !Character.isWhitespace(it));
+    return (isText ? text.toString() : "0x" + HexFormat.of().formatHex(bytes))
+        + (isWhole ? "" : "… (" + content.remaining() + " bytes)");
+  }
+}

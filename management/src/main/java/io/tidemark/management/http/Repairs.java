@@ -1,0 +1,42 @@
+package io.tidemark.management.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+
+/** The changes that the advice for problems asks for. */
+final class Repairs {
+  private Repairs() {}
+
+  /** Sends a request about the node that the parameter {@code node} names. */
+  static CompletionStage<Map<String, Boolean>> control(
+      Visit visit, IntFunction<ControllerRequest> about) {
+    ControllerRequest request = about.apply((int) visit.number("node", Integer.MAX_VALUE));
+    visit.require(request.access());
+    CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
+    visit.node().broker().control(visit.caller(), request, answer::complete);
+    return answer.thenApply(
+        response -> {
+          if (response instanceof ControllerResponse.Failed failed) {
+            throw new Refusal(StatusCodes.CONFLICT, failed.message());
+          }
+          return Map.of("done", true);
+        });
+  }
+
+  static CompletionStage<Map<String, Long>> deleteRecords(Visit visit) {
+    TopicPartition at = visit.partition(Operation.DELETE);
+    return visit
+        .node()
+        .client()
+        .admin()
+        .deleteRecords(at.topic(), at.partition(), visit.number("before", Long.MAX_VALUE))
+        .thenApply(start -> Map.of("startOffset", start));
+  }
+}

@@ -1,0 +1,92 @@
+package io.tidemark.management.status;
+
+import io.tidemark.controller.Broker;
+import io.tidemark.controller.MetadataImage;
+import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ReplicaStatus;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The cluster as one node sees it: its metadata, and the last report of each node.
+ *
+ * @param controller −1 for none
+ */
+public record ClusterView(
+    int self, MetadataImage image, int controller, List<Voter> voters, Map<Integer, Peer> peers) {
+  /** The condition of a node. */
+  public enum State {
+    UP,
+    /** It runs, but the controller has not accepted it. */
+    FENCED,
+    UNREACHABLE,
+    DOWN
+  }
+
+  public Peer peer(int id) {
+    return peers.getOrDefault(id, Peer.without(Peer.Contact.AWAITED));
+  }
+
+  State stateOf(Broker broker) {
+    return switch (peer(broker.id()).contact()) {
+      case ENDED -> State.DOWN;
+      case ANSWERED -> broker.eligible() ? State.UP : State.FENCED;
+      case AWAITED -> broker.eligible() ? State.UP : absence(broker);
+      case SILENT -> absence(broker);
+    };
+  }
+
+  /** A broker is fenced before its session expires only when its process has ended. */
+  private static State absence(Broker broker) {
+    if (broker.shuttingDown() || broker.fenced() && broker.interrupted() && !broker.expired()) {
+      return State.DOWN;
+    }
+    return State.UNREACHABLE;
+  }
+
+  List<Integer> nodesThatAre(State state) {
+    return image.brokers().values().stream()
+        .filter(it -> stateOf(it) == state)
+        .map(Broker::id)
+        .toList();
+  }
+
+  boolean isVoter(int id) {
+    return voters.stream().anyMatch(it -> it.id() == id);
+  }
+
+  /** Has the offsets −1 when the node has not reported the replica. */
+  ReplicaStatus replica(PartitionId partition, int node) {
+    ReplicaStatus known = peer(node).replicas().get(partition);
+    return known != null ? known : new ReplicaStatus(partition, -1, -1, -1, null, false);
+  }
+
+  /** The replica with the highest high watermark. It stands in for a leader that is missing. */
+  ReplicaStatus furthest(PartitionId partition) {
+    return image.partition(partition).replicas().stream()
+        .map(node -> replica(partition, node))
+        .max(Comparator.comparingLong(ReplicaStatus::highWatermark))
+        .orElseThrow();
+  }
+
+  /** Records of the leader that a replica lacks; −1 when unknown. */
+  long lag(PartitionId partition, int node) {
+    long leader = replica(partition, image.partition(partition).leader()).endOffset();
+    long own = replica(partition, node).endOffset();
+    return leader < 0 || own < 0 ? -1 : Math.max(0, leader - own);
+  }
+
+  /** The largest lag of a follower in the partitions that this node leads. */
+  public long maxFollowerLag() {
+    return image.partitionsOn(self).stream()
+        .filter(it -> image.partition(it).leader() == self)
+        .flatMap(it -> image.partition(it).replicas().stream().map(node -> lag(it, node)))
+        .reduce(0L, Math::max);
+  }
+
+  String topicOf(PartitionId partition) {
+    return image.topicsById().get(partition.topicId()).name();
+  }
+}

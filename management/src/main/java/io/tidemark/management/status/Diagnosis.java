@@ -1,0 +1,138 @@
+package io.tidemark.management.status;
+
+import io.tidemark.controller.Broker;
+import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.management.status.ClusterView.State;
+import io.tidemark.management.status.Problem.Kind;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** Finds the problems of a cluster, and sums its state up in words. A pure core. */
+final class Diagnosis {
+  /** More stalled groups would bury the other problems. */
+  private static final int MAX_GROUPS = 5;
+
+  private Diagnosis() {}
+
+  static List<Problem> problems(ClusterView view, ClusterHealth counts, List<GroupLag> stalled) {
+    List<Problem> found = new ArrayList<>();
+    view.image().brokers().values().forEach(it -> found.addAll(NodeDiagnosis.of(view, it)));
+    checkQuorum(view, found);
+    if (counts.offline() > 0) {
+      found.add(
+          Kind.PARTITIONS_OFFLINE.of(
+              "Reads and writes fail in %s without a leader.",
+              Words.count(counts.offline(), "partition")));
+    }
+    if (counts.underMinIsr() > counts.offline()) {
+      found.add(
+          Kind.UNDER_MIN_ISR.of(
+              "Writes with acks = all fail in %s with too few replicas in sync.",
+              Words.count(counts.underMinIsr() - counts.offline(), "partition")));
+    }
+    stalled.stream()
+        .sorted(
+            Comparator.comparing((GroupLag it) -> it.members().isEmpty())
+                .thenComparingLong(it -> -it.lag()))
+        .limit(MAX_GROUPS)
+        .forEach(it -> found.add(problemOf(it)));
+    found.sort(Comparator.comparing(Problem::kind));
+    return found;
+  }
+
+  private static void checkQuorum(ClusterView view, List<Problem> found) {
+    if (view.controller() < 0) {
+      found.add(
+          Kind.NO_CONTROLLER.of(
+              "Node %d knows no controller. Leaders cannot move, and this view may be out of date.",
+              view.self()));
+    } else if (!view.image().brokers().containsKey(view.self())) {
+      found.add(Kind.NODE_FENCED.of("Node %d is not registered.", view.self()));
+      return;
+    }
+    for (Voter voter : view.voters()) {
+      Broker broker = view.image().brokers().get(voter.id());
+      if (broker == null) {
+        found.add(
+            Kind.NODE_DOWN.of("Voter %d (%s) is not registered.", voter.id(), voter.address()));
+      } else if (!broker.directoryId().equals(voter.directoryId())) {
+        found.add(
+            Kind.VOTER_LOST.of(
+                "The controller quorum has lost voter %d of its %d voters. That node has a new directory, so it cannot vote.",
+                voter.id(), view.voters().size()));
+      }
+    }
+  }
+
+  private static Problem problemOf(GroupLag group) {
+    String lag = Words.count(group.lag(), "record");
+    String time = Words.duration(group.stalledMs());
+    if (group.members().isEmpty()) {
+      return Kind.GROUP_EMPTY.of(
+          "Group '%s' has no members, and has not moved for %s. Its lag is %s.",
+          group.id(), time, lag);
+    }
+    GroupLag.Position worst =
+        Collections.max(group.partitions(), Comparator.comparingLong(GroupLag.Position::stalledMs));
+    return Kind.GROUP_STALLED.of(
+        "Group '%s' has not moved for %s in partition %d of topic '%s', %s. It has %s, and a lag of %s.",
+        group.id(),
+        time,
+        worst.partition(),
+        worst.topic(),
+        worst.committed() < 0 ? "where it has never committed" : "at offset " + worst.committed(),
+        Words.count(group.members().size(), "member"),
+        lag);
+  }
+
+  /**
+   * @param problems how many need attention
+   */
+  static String summary(ClusterView view, ClusterHealth counts, long problems) {
+    List<String> parts = new ArrayList<>();
+    addNodes(view.nodesThatAre(State.DOWN), "down", parts);
+    addNodes(view.nodesThatAre(State.UNREACHABLE), "unreachable", parts);
+    if (view.controller() < 0) {
+      parts.add("Node %d knows no controller".formatted(view.self()));
+    } else if (counts.offline() > 0) {
+      parts.add(share(counts.offline(), counts, "has", "have") + " no leader");
+    } else if (counts.underMinIsr() > 0) {
+      parts.add(share(counts.underMinIsr(), counts, "rejects", "reject") + " writes");
+    } else if (counts.underReplicated() > 0) {
+      parts.add(share(counts.underReplicated(), counts, "is", "are") + " under-replicated");
+    } else if (parts.isEmpty()) {
+      String but =
+          problems == 1 ? ", but there is a problem" : ", but there are " + problems + " problems";
+      parts.add(inSync(counts) + (problems == 0 ? "" : but));
+    }
+    return String.join(". ", parts);
+  }
+
+  private static void addNodes(List<Integer> ids, String state, List<String> parts) {
+    if (!ids.isEmpty()) {
+      parts.add(Words.capital(Words.nodes(ids)) + (ids.size() == 1 ? " is " : " are ") + state);
+    }
+  }
+
+  private static String share(long some, ClusterHealth counts, String singular, String plural) {
+    return String.format(
+        Locale.ROOT,
+        "%,d of %s %s",
+        some,
+        Words.count(counts.partitions(), "partition"),
+        some == 1 ? singular : plural);
+  }
+
+  private static String inSync(ClusterHealth counts) {
+    String nodes = Words.count(counts.brokers() - counts.fenced(), "node");
+    if (counts.partitions() == 0) {
+      return "The cluster runs on " + nodes + " and has no topics yet";
+    }
+    return counts.partitions() == 1
+        ? "The only partition is in sync on " + nodes
+        : "All " + Words.count(counts.partitions(), "partition") + " are in sync on " + nodes;
+  }
+}

@@ -1,0 +1,17 @@
+package io.tidemark.management.status;
+
+/**
+ * A fail-over of a node's sharded entities and singletons.
+ *
+ * @param silent whether its session timed out; otherwise its process ended
+ * @param controller the node that decided; −1 when unknown
+ * @param awayMs from the failure until other nodes could start the entities
+ */
+public record EntityMove(long timeMs, int node, boolean silent, int controller, long awayMs) {
+  Event event() {
+    return new Event(
+        timeMs,
+        Severity.WARNING,
+        "The entities of node %d failed over to other nodes after %d ms".formatted(node, awayMs));
+  }
+}

@@ -1,0 +1,186 @@
+package io.tidemark.management.status;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.Broker;
+import io.tidemark.management.status.Problem.Kind;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ReplicaStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Finds the problems of one node. A pure core. */
+final class NodeDiagnosis {
+  private static final long SLOW_FLUSH_MS = 250;
+  private static final long TOLERATED_SKEW_MS = 10_000;
+  private static final int LOW_PERCENT = 10;
+
+  private final ClusterView view;
+  private final Broker broker;
+  private final int id;
+  private final NodeReport report;
+  private final List<Problem> found = new ArrayList<>();
+
+  private NodeDiagnosis(ClusterView view, Broker broker) {
+    this.view = view;
+    this.broker = broker;
+    this.id = broker.id();
+    this.report = view.peer(id).report();
+  }
+
+  static List<Problem> of(ClusterView view, Broker broker) {
+    NodeDiagnosis node = new NodeDiagnosis(view, broker);
+    if (node.report == null) {
+      node.checkAbsence();
+    } else {
+      node.checkReport();
+    }
+    return node.found;
+  }
+
+  private void checkAbsence() {
+    ClusterView.State state = view.stateOf(broker);
+    if (state == ClusterView.State.DOWN) {
+      String how = broker.shuttingDown() ? "it was shut down" : "its process has ended";
+      found.add(
+          Kind.NODE_DOWN.of("Node %d (%s) is down: %s.%s", id, broker.address(), how, votesLeft()));
+    } else if (state == ClusterView.State.UNREACHABLE) {
+      String why =
+          broker.fenced() || view.controller() < 0
+              ? "Its process was not seen to end: the network is cut, or its machine hangs or is off."
+                  + votesLeft()
+              : "The controller still hears it: the network between the two is cut, or it does not run the module management.";
+      found.add(
+          Kind.NODE_UNREACHABLE.of(
+              "Node %d (%s) does not answer node %d. %s", id, broker.address(), view.self(), why));
+    }
+  }
+
+  private String votesLeft() {
+    if (!view.isVoter(id)) {
+      return "";
+    }
+    long left = view.nodesThatAre(ClusterView.State.UP).stream().filter(view::isVoter).count();
+    int all = view.voters().size();
+    return " It is a voter: the controller quorum has %d of %d left, and needs %d."
+        .formatted(left, all, all / 2 + 1);
+  }
+
+  private void checkReport() {
+    checkStorage();
+    checkNetwork();
+    // Each of these faults explains why a node is fenced or behind.
+    if (found.isEmpty()) {
+      checkReplication();
+    }
+    checkDiskLimits();
+    checkClock();
+  }
+
+  private void checkStorage() {
+    NodeReport.Disk disk = report.disk();
+    List<ReplicaStatus> replicas = report.broker().replicas();
+    List<ReplicaStatus> failed =
+        replicas.stream().filter(it -> it.failure() != null && !it.damaged()).toList();
+    List<ReplicaStatus> damaged = replicas.stream().filter(ReplicaStatus::damaged).toList();
+    if (disk.failure() != null) {
+      found.add(
+          Kind.DISK_FAILED.of(
+              "The disk of node %d has failed: %s %s.", id, disk.directory(), disk.failure()));
+    } else if (disk.full()) {
+      found.add(
+          Kind.DISK_FULL.of(
+              "The disk of node %d is full: %s. The node rejects records.", id, space()));
+    } else if (!failed.isEmpty()) {
+      found.add(
+          Kind.DISK_FAILED.of(
+              "Node %d cannot use the log of %s: %s.", id, names(failed), failed.get(0).failure()));
+    }
+    if (!damaged.isEmpty()) {
+      found.add(Kind.LOG_DAMAGED.of("The log of %s on node %d is damaged.", names(damaged), id));
+    }
+  }
+
+  private String names(List<ReplicaStatus> replicas) {
+    return Words.partitions(replicas.size(), view.image().nameOf(replicas.get(0).partition()));
+  }
+
+  private String space() {
+    NodeReport.Disk disk = report.disk();
+    return String.format(
+        Locale.ROOT,
+        "%,d of %,d MiB are free in %s",
+        disk.freeBytes() >> 20,
+        disk.sizeBytes() >> 20,
+        disk.directory());
+  }
+
+  /** Both nodes must miss each other. One alone may not have noticed the other's restart yet. */
+  private void checkNetwork() {
+    for (int other : report.silent()) {
+      NodeReport theirs = view.peer(other).report();
+      if (id < other && theirs != null && theirs.silent().contains(id)) {
+        found.add(
+            Kind.NODE_UNREACHABLE.of(
+                "Nodes %d and %d both run, but do not reach each other: the network between them is cut.",
+                id, other));
+      }
+    }
+  }
+
+  private void checkReplication() {
+    String age = Words.duration(report.uptimeMs());
+    if (!broker.eligible()) {
+      found.add(Kind.NODE_FENCED.of("Node %d started %s ago, and is not in service.", id, age));
+      return;
+    }
+    List<PartitionId> behind =
+        view.image().partitionsOn(id).stream().filter(this::isBehind).toList();
+    if (!behind.isEmpty()) {
+      long lag = behind.stream().mapToLong(it -> Math.max(0, view.lag(it, id))).sum();
+      found.add(
+          Kind.FOLLOWER_BEHIND.of(
+              "Node %d is %sbehind the leader in %s. It started %s ago.",
+              id,
+              lag == 0 ? "" : Words.count(lag, "record") + " ",
+              Words.partitions(behind.size(), view.image().nameOf(behind.get(0))),
+              age));
+    }
+  }
+
+  private boolean isBehind(PartitionId partition) {
+    PartitionState state = view.image().partition(partition);
+    return state.leader() != PartitionState.NO_LEADER
+        && !state.isr().contains(id)
+        && !state.adding().contains(id);
+  }
+
+  private void checkDiskLimits() {
+    NodeReport.Disk disk = report.disk();
+    if (disk.flushMs() > SLOW_FLUSH_MS) {
+      found.add(
+          Kind.DISK_SLOW.of(
+              "The disk of node %d is slow: a flush takes %,d ms.", id, disk.flushMs()));
+    }
+    if (!disk.full() && disk.freeBytes() < disk.sizeBytes() / 100 * LOW_PERCENT) {
+      found.add(Kind.DISK_LOW.of("The disk of node %d is almost full: %s.", id, space()));
+    }
+  }
+
+  /** Compares with the median, because the clock of the node that looks may be the wrong one. */
+  private void checkClock() {
+    long[] clocks =
+        view.peers().values().stream()
+            .filter(it -> it.report() != null)
+            .mapToLong(Peer::clockAheadMs)
+            .sorted()
+            .toArray();
+    long ahead = view.peer(id).clockAheadMs() - clocks[(clocks.length - 1) / 2];
+    if (Math.abs(ahead) > TOLERATED_SKEW_MS) {
+      found.add(
+          Kind.CLOCK_SKEW.of(
+              "The clock of node %d is %s %s the other nodes.",
+              id, Words.duration(Math.abs(ahead)), ahead > 0 ? "ahead of" : "behind"));
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidemark.management.status;
+
+import java.util.Locale;
+
+/**
+ * Something that is wrong now.
+ *
+ * @param kind for scripts
+ * @param text says what is wrong
+ * @param advice says what to do
+ */
+public record Problem(Kind kind, Severity severity, String text, String advice) {
+  /** Causes come before their effects. {@code docs/operating.md} explains each kind. */
+  public enum Kind {
+    DISK_FAILED(
+        Severity.CRITICAL,
+        "Check the disk and its mount, and restart the node. If the data is lost, start the node with the same id and an empty directory."),
+    DISK_FULL(
+        Severity.CRITICAL,
+        "Delete records, or enlarge the disk. The node then continues by itself."),
+    NODE_DOWN(
+        Severity.WARNING,
+        "Start the node again. If it is gone for good, reassign its replicas and unregister it."),
+    NODE_UNREACHABLE(
+        Severity.WARNING,
+        "Ask that node for its status, too. If it answers, check the network and firewalls between the nodes. If not, check its machine."),
+    NODE_FENCED(
+        Severity.WARNING,
+        "This is usual for some seconds after a start. If it lasts, read the node's log."),
+    VOTER_LOST(
+        Severity.WARNING,
+        "Remove the voter from the quorum. Then add it again, or add another node."),
+    NO_CONTROLLER(
+        Severity.CRITICAL, "Start the missing voters, and check that they reach each other."),
+    LOG_DAMAGED(
+        Severity.WARNING,
+        "The node copies the log again as soon as another replica is in sync. Without one, the damaged records are lost. Check the disk."),
+    DISK_SLOW(
+        Severity.WARNING, "Writes wait for this disk. Look for other load on it, or replace it."),
+    DISK_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
+    FOLLOWER_BEHIND(
+        Severity.WARNING,
+        "Wait if the lag shrinks. If it grows, check the node's disk, processor and network, and tidemark.replication.throttled-rate."),
+    CLOCK_SKEW(
+        Severity.WARNING,
+        "Synchronize the clocks, for example with NTP. Retention by time depends on them."),
+    PARTITIONS_OFFLINE(Severity.CRITICAL, "Bring back the nodes whose replicas were in sync last."),
+    UNDER_MIN_ISR(Severity.CRITICAL, "Bring back the missing replicas. Producers retry meanwhile."),
+    GROUP_STALLED(
+        Severity.WARNING,
+        "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),
+    GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed.");
+
+    private final Severity severity;
+    private final String advice;
+
+    Kind(Severity severity, String advice) {
+      this.severity = severity;
+      this.advice = advice;
+    }
+
+    Problem of(String format, Object... arguments) {
+      return new Problem(this, severity, String.format(Locale.ROOT, format, arguments), advice);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.tidemark.management.status;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.Broker;
+import io.tidemark.protocol.TopicName;
+import java.util.List;
+
+/**
+ * The cluster at a glance. The dashboard and {@code tidemark status} get it as JSON.
+ *
+ * @param healthy whether all is in sync, and no problem needs attention
+ * @param seenBy the node whose view this is
+ * @param records the sum of all high watermarks in the application's topics
+ * @param events newest first
+ */
+public record Status(
+    boolean healthy,
+    String summary,
+    List<Problem> problems,
+    int seenBy,
+    ClusterHealth counts,
+    long records,
+    List<Node> nodes,
+    List<Event> events,
+    List<EntityMove> failovers) {
+  /**
+   * @param inSync how many of its replicas are in sync, leaders included
+   * @param disk null when the node does not answer
+   */
+  public record Node(
+      int id,
+      String address,
+      ClusterView.State state,
+      boolean controller,
+      boolean voter,
+      long leaders,
+      long inSync,
+      long replicas,
+      NodeReport.Disk disk) {}
+
+  /**
+   * @param stalled the groups that have not moved for too long
+   */
+  public static Status of(
+      ClusterView view, List<GroupLag> stalled, History history, List<EntityMove> failovers) {
+    ClusterHealth counts = ClusterHealth.of(view.image());
+    List<Problem> problems = Diagnosis.problems(view, counts, stalled);
+    long serious = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
+    long records =
+        view.image().partitions().keySet().stream()
+            .filter(it -> !TopicName.isInternal(view.topicOf(it)))
+            .mapToLong(it -> Math.max(0, view.furthest(it).highWatermark()))
+            .sum();
+    return new Status(
+        serious == 0 && counts.underReplicated() == 0,
+        Diagnosis.summary(view, counts, serious),
+        problems,
+        view.self(),
+        counts,
+        records,
+        view.image().brokers().values().stream().map(it -> nodeOf(view, it)).toList(),
+        history.events(view, failovers),
+        failovers);
+  }
+
+  private static Node nodeOf(ClusterView view, Broker broker) {
+    int id = broker.id();
+    NodeReport report = view.peer(id).report();
+    List<PartitionState> states =
+        view.image().partitionsOn(id).stream().map(view.image()::partition).toList();
+    return new Node(
+        id,
+        broker.address(),
+        view.stateOf(broker),
+        view.controller() == id,
+        view.isVoter(id),
+        states.stream().filter(it -> it.leader() == id).count(),
+        states.stream().filter(it -> it.isr().contains(id)).count(),
+        states.size(),
+        report == null ? null : report.disk());
+  }
+}

@@ -1,0 +1,152 @@
+package io.tidemark.management.watch;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.controller.Broker;
+import io.tidemark.controller.MetadataChange;
+import io.tidemark.management.status.ClusterView;
+import io.tidemark.management.status.EntityMove;
+import io.tidemark.management.status.GroupLag;
+import io.tidemark.management.status.GroupProgress;
+import io.tidemark.management.status.History;
+import io.tidemark.management.status.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Watches the cluster from one node, for its metrics and its dashboard. It asks all nodes for their
+ * reports every five seconds, and more often while somebody looks. Thread-safe.
+ */
+public final class ClusterWatch implements Extension {
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+  private static final Duration FRESH = Duration.ofMillis(300);
+
+  private static final ExtensionId<ClusterWatch> ID =
+      new ExtensionId<>() {
+        @Override
+        public ClusterWatch createExtension(ActorSystem<?> system) {
+          return new ClusterWatch(system);
+        }
+      };
+
+  /** All that is known at one time. */
+  public record Snapshot(ClusterView view, List<GroupLag> groups, Status status) {}
+
+  private final Tidemark node;
+  private final UnreadRecords unread;
+  private final Shared<Snapshot> snapshot;
+  private final GroupProgress progress;
+  private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
+  private final History history = new History();
+  private final Map<History.Kind, Long> counts = new ConcurrentHashMap<>();
+  private int controller = -1;
+  private long seenOffset;
+
+  private ClusterWatch(ActorSystem<?> system) {
+    this.node = Tidemark.get(system);
+    long stalledMs =
+        system
+            .settings()
+            .config()
+            .getDuration("tidemark.management.group-stalled-after")
+            .toMillis();
+    this.unread = new UnreadRecords(node);
+    this.progress = new GroupProgress(stalledMs, unread::of);
+    PeerReports peers = new PeerReports(system);
+    node.observe(peers);
+    this.snapshot = new Shared<>(FRESH, () -> peers.refresh().thenApply(this::judge));
+    long process = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
+    var changes =
+        system.systemActorOf(
+            Behaviors.<MetadataChange>receiveMessage(
+                change -> {
+                  changed(change, process);
+                  return Behaviors.same();
+                }),
+            "tidemark-history",
+            DispatcherSelector.blocking());
+    system
+        .classicSystem()
+        .getEventStream()
+        .subscribe(Adapter.toClassic(changes), MetadataChange.class);
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(Duration.ZERO, INTERVAL, snapshot::get, system.executionContext());
+  }
+
+  /** Starts to watch at the first call. */
+  public static ClusterWatch get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** Does not wait for nodes that are down, nor for a controller. */
+  public CompletionStage<Snapshot> snapshot() {
+    return snapshot.get().copy();
+  }
+
+  /** The listener gets each later snapshot, one at a time. */
+  public void onSnapshot(Consumer<Snapshot> listener) {
+    listeners.add(listener);
+  }
+
+  /** How often this has happened while this node was the active controller. */
+  public long count(History.Kind kind) {
+    return counts.getOrDefault(kind, 0L);
+  }
+
+  /** Records from before this process registered, and those that it reads again, are no news. */
+  private synchronized void changed(MetadataChange change, long process) {
+    Broker self = change.before().brokers().get(node.brokerId());
+    if (self == null
+        || self.incarnation().getLeastSignificantBits() != process
+        || change.before().nextOffset() < seenOffset) {
+      return;
+    }
+    seenOffset = change.after().nextOffset();
+    for (History.Change each : History.changesIn(change)) {
+      history.add(each, System.currentTimeMillis());
+      if (node.isController()) {
+        counts.merge(each.kind(), 1L, Long::sum);
+      }
+    }
+  }
+
+  private synchronized Snapshot judge(ClusterView view) {
+    if (view.controller() >= 0 && view.controller() != controller) {
+      controller = view.controller();
+      history.add(
+          new History.Change(History.Kind.CONTROLLER, controller, null),
+          System.currentTimeMillis());
+    }
+    List<GroupLag> groups = progress.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    unread.forgetOthers();
+    List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
+    Snapshot made = new Snapshot(view, groups, Status.of(view, stalled, history, failovers()));
+    listeners.forEach(it -> it.accept(made));
+    return made;
+  }
+
+  private List<EntityMove> failovers() {
+    return node.failovers().recent().stream()
+        .map(
+            it ->
+                new EntityMove(
+                    it.at().toEpochMilli(),
+                    it.brokerId(),
+                    it.silent(),
+                    it.controllerId(),
+                    it.away().toMillis()))
+        .toList();
+  }
+}

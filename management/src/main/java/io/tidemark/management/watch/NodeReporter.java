@@ -1,0 +1,124 @@
+package io.tidemark.management.watch;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import io.tidemark.broker.BrokerStatus;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.controller.MetadataImage;
+import io.tidemark.management.status.NodeReport;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.GroupsListed;
+import io.tidemark.protocol.GroupResponse.ListedGroup;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.request.Caller;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Makes this node's report when a node asks for it. It does no work in between. */
+public final class NodeReporter implements Extension {
+  private static final Duration FRESH = Duration.ofMillis(100);
+  private static final long COORDINATOR_MS = 500;
+  private static final long BROKER_MS = 5_000;
+
+  private static final ExtensionId<NodeReporter> ID =
+      new ExtensionId<>() {
+        @Override
+        public NodeReporter createExtension(ActorSystem<?> system) {
+          return new NodeReporter(system);
+        }
+      };
+
+  private final ActorSystem<?> system;
+  private final Tidemark node;
+  private final DiskProbe disk;
+  private final Shared<NodeReport> report = new Shared<>(FRESH, this::make);
+  private final Map<Integer, List<ListedGroup>> lastGroups = new ConcurrentHashMap<>();
+  private volatile List<Integer> silent = List.of();
+
+  private NodeReporter(ActorSystem<?> system) {
+    this.system = system;
+    this.node = Tidemark.get(system);
+    this.disk = new DiskProbe(node.storage(), executorOf(system));
+    ReportServer.start(system, report::get);
+  }
+
+  /** Starts to answer other nodes at the first call. */
+  public static NodeReporter get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** Reports of large clusters take milliseconds, which the data path's threads do not have. */
+  static Executor executorOf(ActorSystem<?> system) {
+    return system.dispatchers().lookup(DispatcherSelector.blocking());
+  }
+
+  CompletionStage<NodeReport> report() {
+    return report.get();
+  }
+
+  void silent(List<Integer> nodes) {
+    silent = nodes;
+  }
+
+  private CompletionStage<NodeReport> make() {
+    CompletableFuture<BrokerStatus> broker = new CompletableFuture<>();
+    node.broker().status(broker::complete);
+    CompletionStage<List<ListedGroup>> groups = groups();
+    return broker
+        .orTimeout(BROKER_MS, TimeUnit.MILLISECONDS)
+        .thenComposeAsync(
+            status ->
+                disk.get()
+                    .thenCombine(
+                        groups,
+                        (space, listed) ->
+                            new NodeReport(system.uptime() * 1_000, status, space, listed, silent)),
+            executorOf(system));
+  }
+
+  /** A coordinator answers when its log is committed. While it cannot, its last answer counts. */
+  private CompletionStage<List<ListedGroup>> groups() {
+    MetadataImage image = node.broker().image();
+    List<Integer> led =
+        image.partitionsOf(TopicName.GROUPS).stream()
+            .filter(it -> image.partition(it).leader() == node.brokerId())
+            .map(PartitionId::partition)
+            .toList();
+    lastGroups.keySet().retainAll(led);
+    return CompletableFuture.allOf(
+            led.stream()
+                .map(it -> list(it, new ArrayList<>()))
+                .toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, COORDINATOR_MS, TimeUnit.MILLISECONDS)
+        .thenApply(done -> lastGroups.values().stream().flatMap(List::stream).toList());
+  }
+
+  private CompletableFuture<Void> list(int partition, List<ListedGroup> known) {
+    String after = known.isEmpty() ? "" : known.get(known.size() - 1).id();
+    CompletableFuture<GroupResponse> answer = new CompletableFuture<>();
+    node.broker()
+        .group(Caller.APPLICATION, new GroupRequest.ListGroups(partition, after), answer::complete);
+    return answer.thenCompose(
+        response -> {
+          if (response instanceof GroupsListed page) {
+            known.addAll(page.groups());
+            if (page.more()) {
+              return list(partition, known);
+            }
+            lastGroups.put(partition, known);
+          }
+          return CompletableFuture.completedFuture(null);
+        });
+  }
+}

@@ -1,0 +1,48 @@
+// Elements and texts. Data only ever becomes text nodes, so a record cannot bring markup.
+
+const byId = id => document.getElementById(id);
+
+/** An element: el('p.muted', 'text', child). */
+function el(kind, ...children) {
+  const [tag, ...classes] = kind.split('.');
+  const element = document.createElement(tag);
+  element.classList.add(...classes);
+  element.append(...children.flat().filter(child => child !== null && child !== false));
+  return element;
+}
+
+/** Changes only what differs, so that focus, selection and scroll position survive a refresh. */
+function patch(parent, children) {
+  children.forEach((child, index) => {
+    const old = parent.childNodes[index];
+    if (!old) {
+      parent.append(child);
+    } else if (old.nodeName !== child.nodeName) {
+      old.replaceWith(child);
+    } else if (old.nodeType === Node.TEXT_NODE) {
+      if (old.data !== child.data) old.data = child.data;
+    } else if (!old.isEqualNode(child)) {
+      old.getAttributeNames().filter(name => !child.hasAttribute(name)).forEach(name => old.removeAttribute(name));
+      child.getAttributeNames().forEach(name => old.setAttribute(name, child.getAttribute(name)));
+      patch(old, [...child.childNodes]);
+    }
+  });
+  while (parent.childNodes.length > children.length) parent.lastChild.remove();
+}
+
+const show = (id, ...children) => patch(byId(id), [...el('div', ...children).childNodes]);
+const link = (text, view, query) => Object.assign(el('a', text), {href: `#${view}?${new URLSearchParams(query)}`});
+const pill = (tone, text) => el(`span.pill.${tone}`, text.toLowerCase());
+
+const table = (headings, rows) => rows.length > 0 && el('table',
+  el('thead', el('tr', headings.map(heading => el('th', heading)))),
+  el('tbody', rows.map(cells => el('tr', cells.map(cell => el('td', cell))))));
+
+const NUMBERS = new Intl.NumberFormat('en');
+const DATES = new Intl.DateTimeFormat('sv', {dateStyle: 'short', timeStyle: 'medium'});
+const number = value => value < 0 ? '–' : NUMBERS.format(value);
+const date = ms => Number.isNaN(new Date(ms).getTime()) ? String(ms) : DATES.format(ms);
+const time = ms => date(ms).replace(date(Date.now()).slice(0, 11), '');
+const duration = ms => ms < 120e3 ? `${Math.round(ms / 1e3)} s` : `${number(Math.round(ms / 60e3))} min`;
+const size = bytes => bytes < 2 ** 30 ? `${Math.round(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+

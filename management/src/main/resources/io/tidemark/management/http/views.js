@@ -1,0 +1,104 @@
+// Answers of the API as elements.
+
+const STRIP_CELLS = 36;
+
+function showHeadline(tone, summary, detail) {
+  byId('glance').className = `card ${tone}`;
+  show('sign', tone === 'GOOD' ? '✓' : '!');
+  show('summary', summary);
+  show('counts', detail);
+  document.title = `${summary} · Tidemark`;
+}
+
+function showStatus({healthy, summary, problems, seenBy, counts, nodes, events, failovers}) {
+  const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
+  showHeadline(healthy ? 'GOOD' : worst, summary,
+    `${number(counts.offline)} offline · ${number(counts.underMinIsr)} under min ISR · ${number(counts.underReplicated)} under-replicated`);
+  show('source', `Live from node ${seenBy} · ${time(Date.now())}`);
+  show('problems', problems.map(it =>
+    el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
+  show('nodes', nodes.map(nodeCard));
+  show('events', events.map(it => el(`li.${it.severity}`, el('time', time(it.timeMs)), it.text)));
+  show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were away for'], failovers.map(it => [
+    time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process ended',
+    it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.awayMs)} ms`])));
+}
+
+function nodeCard(node) {
+  return el(`div.card.node.${node.state}`,
+    el('div.spread',
+      el('h2', `Node ${node.id} `, el('small', node.address)),
+      node.controller ? pill('INFO', 'controller') : node.voter && pill('PLAIN', 'voter'),
+      pill(node.state, node.state)),
+    replicaStrip(node),
+    el('div.spread',
+      el('span', 'Leads ', el('b', number(node.leaders))),
+      el('span', el('b', number(node.inSync)), ` of ${number(node.replicas)} replicas in sync`)),
+    diskLine(node.disk));
+}
+
+/** A cell for each replica, or for each share of many. */
+function replicaStrip({leaders, inSync, replicas}) {
+  const length = Math.min(replicas, STRIP_CELLS);
+  return el('div.strip', Array.from({length}, (_, index) => {
+    const upTo = (index + 1) * replicas / length;
+    if (upTo > inSync) return el('i.WARNING');
+    return el(upTo > leaders ? 'i' : 'i.LEADER');
+  }));
+}
+
+function diskLine(disk) {
+  if (!disk?.sizeBytes) return el('div.spread', el('small', disk?.failure ? 'The disk has failed' : 'No report of the disk'));
+  const used = (1 - disk.freeBytes / disk.sizeBytes).toFixed(2);
+  return el('div.spread',
+    el('small', `Disk: ${size(disk.freeBytes)} of ${size(disk.sizeBytes)} free`),
+    Object.assign(el('meter'), {value: used, low: 0.8, high: 0.9, optimum: 0, title: 'Used disk space'}));
+}
+
+function roleOf(replica, leader) {
+  if (replica.failed) return ['CRITICAL', 'log failed'];
+  if (replica.node === leader) return ['LEADER', 'leader'];
+  if (replica.inSync) return ['INFO', 'in sync'];
+  return replica.endOffset < 0 ? ['CRITICAL', 'offline'] : ['WARNING', 'behind'];
+}
+
+function replicaChip(replica, leader) {
+  const [tone, role] = roleOf(replica, leader);
+  return el(`div.replica.${tone}`,
+    el('div.spread', el('span', `Node ${replica.node}`), el('b', role)),
+    el('div.spread',
+      el('small', `${number(replica.endOffset)} / ${number(replica.highWatermark)}`),
+      replica.node !== leader && el('small', `lag ${number(replica.lag)}`)));
+}
+
+const partitionLink = ({topic, partition}, more) => link(`${topic}-${partition}`, 'records', {topic, partition, ...more});
+
+function progress({lag, stalledMs}) {
+  if (stalledMs > 0) return pill('WARNING', `no commit for ${duration(stalledMs)}`);
+  return lag > 0 ? pill('INFO', 'behind') : pill('GOOD', 'up to date');
+}
+
+const TABLES = {
+  partitions: {
+    headings: ['Partition', 'Epoch', 'Replicas: log end / high watermark'],
+    cells: row => [
+      [partitionLink(row), ' ', row.leader < 0 && pill('CRITICAL', 'no leader')],
+      row.epoch,
+      el('div.replicas', row.replicas.map(it => replicaChip(it, row.leader)))],
+  },
+  groups: {
+    headings: ['Group', 'Members', 'Lag', 'Progress', 'Coordinator'],
+    cells: row => [link(row.id, 'group', {id: row.id}), row.members, number(row.lag), progress(row), `Node ${row.coordinator}`],
+  },
+  group: {
+    headings: ['Partition', 'Member', 'Committed', 'High watermark', 'Lag', 'Progress'],
+    cells: row => [
+      partitionLink(row, {offset: Math.max(0, row.committed)}),
+      row.member ?? '–', number(row.committed), number(row.highWatermark), number(row.lag), progress(row)],
+  },
+};
+
+const recordTable = records => table(['Partition', 'Offset', 'Time', 'Key', 'Value and headers'], records.map(it => [
+  it.partition, number(it.offset), el('time', date(it.timeMs)), el('code', it.key ?? '–'),
+  [el('code', it.value ?? '–'), ...it.headers.map(header => el('code.muted', header))]]));
+

@@ -1,0 +1,183 @@
+package io.tidemark.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.management.javadsl.AkkaManagement;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.Failover;
+import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.net.Socket;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Ada may do everything. Bob may see the cluster, and read the topic "orders". */
+class DashboardApiTest {
+  private static final int PORT = FreePorts.find(1).get(0);
+  private static final String ORDERS = "records?topic=orders&partition=0";
+
+  @RegisterExtension
+  private static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.singleNode()
+          .withSettings(
+              """
+      tidemark.security { authorization = on, super-users = ["User:ada", "User:ANONYMOUS"] }
+      tidemark.management.group-stalled-after = 1 ms
+              akka.management.http { hostname = "127.0.0.1", port = %d }
+      """
+                  .formatted(PORT));
+
+  private static Tidemark node;
+  private static Visitor ada;
+  private static Visitor bob;
+
+  private static Visitor visitor(String name) {
+    return Visitor.of(node.system(), new TidemarkDashboard(node.system()).routes(name, false));
+  }
+
+  @BeforeAll
+  static void fill() throws Exception {
+    node = Tidemark.get(TIDEMARK.node(1));
+    TidemarkClient client = node.client();
+    for (String topic : List.of("orders", "salaries")) {
+      client.createTopic(topic, 1, 1, Map.of()).toCompletableFuture().join();
+    }
+    var producer =
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+    for (int i = 0; i < 200; i++) {
+      producer.send(
+          new ProducerRecord<>(
+              "orders", 0, i * 1_000L, "k" + i % 70, i == 0 ? "\0\1" : "tea", List.of()));
+    }
+    producer.close().toCompletableFuture().join();
+    client
+        .admin()
+        .setGroupOffsets("billing", Map.of(new TopicPartition("orders", 0), 5L))
+        .toCompletableFuture()
+        .join();
+    client
+        .admin()
+        .acls()
+        .create(
+            List.of(
+                Acl.allow("User:bob", Operation.DESCRIBE, Acl.Resource.CLUSTER, Acl.CLUSTER),
+                Acl.allow("User:bob", Operation.READ, Acl.Resource.TOPIC, "orders")));
+    ada = visitor("ada");
+    bob = visitor("bob");
+    bob.await("status", it -> it.path("healthy").asBoolean());
+  }
+
+  private static List<String> offsets(String query) throws Exception {
+    return bob.get(ORDERS + query).findValuesAsText("offset");
+  }
+
+  @Test
+  void records_are_found_by_offset_time_and_key() throws Exception {
+    assertEquals(List.of("198", "199"), offsets("&offset=198"));
+    assertEquals(List.of("199"), offsets("&time=1970-01-01T00:03:19Z"));
+    assertEquals(List.of("7", "77", "147"), offsets("&key=k7"));
+    assertEquals(List.of(), offsets("&offset=999"));
+    assertEquals("150", offsets("").get(0));
+    JsonNode first = bob.get(ORDERS + "&offset=0");
+    assertEquals(50, first.get("next").asInt());
+    assertEquals("0x0001", first.at("/records/0/value").asText());
+  }
+
+  @Test
+  void a_user_sees_and_changes_only_what_the_acls_allow() throws Exception {
+    ada.await("groups?filter=billing", it -> it.at("/rows/0/lag").asInt() == 195);
+    assertEquals(0, bob.get("groups").get("total").asInt());
+    assertEquals(List.of("orders"), bob.get("partitions").findValuesAsText("topic"));
+    assertEquals(403, visitor("eve").send("GET", "status").statusCode());
+    assertEquals(403, bob.send("GET", "group?id=billing").statusCode());
+    assertEquals(403, bob.send("GET", "records?topic=salaries&partition=0").statusCode());
+    assertEquals(403, bob.send("DELETE", ORDERS + "&before=1").statusCode());
+    assertEquals(403, bob.send("DELETE", "voters?node=1").statusCode());
+    assertEquals(403, bob.send("PUT", "log-levels?logger=ROOT&level=OFF").statusCode());
+  }
+
+  @Test
+  void wrong_requests_are_refused_with_the_reason() throws Exception {
+    assertEquals(400, ada.send("GET", ORDERS + "&time=noon").statusCode());
+    assertEquals(400, ada.send("GET", "records?topic=orders&partition=1").statusCode());
+    assertEquals(400, ada.send("DELETE", ORDERS).statusCode());
+    assertEquals(404, ada.send("POST", "voters?node=1").statusCode());
+    assertTrue(ada.send("DELETE", "nodes?node=1").body().contains("is a voter"));
+  }
+
+  @Test
+  void a_log_level_changes_while_the_node_runs() throws Exception {
+    Logger logger = LoggerFactory.getLogger("shop");
+    ada.send("PUT", "log-levels?logger=shop&level=TRACE");
+    assertTrue(logger.isTraceEnabled());
+    ada.send("PUT", "log-levels?logger=shop&level=INHERIT");
+    assertFalse(logger.isTraceEnabled());
+  }
+
+  @Test
+  void the_management_port_is_read_only_and_serves_no_foreign_name() throws Exception {
+    AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
+
+    assertEquals(200, new Visitor(PORT).send("GET", "status").statusCode());
+    assertTrue(new Visitor(PORT).send("DELETE", ORDERS + "&before=1").body().contains("read-only"));
+    try (Socket socket = new Socket("127.0.0.1", PORT)) {
+      socket
+          .getOutputStream()
+          .write("GET /tidemark/api/status HTTP/1.1\r\nHost: evil.example\r\n\r\n".getBytes(UTF_8));
+      assertEquals("HTTP/1.1 403", new String(socket.getInputStream().readNBytes(12), UTF_8));
+    }
+  }
+
+  @Test
+  void status_and_metrics_tell_of_a_fail_over_of_entities() throws Exception {
+    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    new TidemarkMetrics(node).bindTo(registry);
+
+    node.failovers().add(new Failover(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
+
+    ada.await("status", it -> it.at("/failovers/0/awayMs").asInt() == 750);
+    assertTrue(registry.scrape().contains("tidemark_entities_failovers_seconds_sum 0.75"));
+    assertTrue(registry.scrape().contains("tidemark_entities_last_failover_broker 3"));
+  }
+
+  @Test
+  void a_group_before_a_marker_is_not_stalled_but_one_before_a_record_is() throws Exception {
+    var settings = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());
+    Producer.create(settings.withTransactionalId("payroll"))
+        .transact(it -> it.send(new ProducerRecord<>("salaries", "100")))
+        .toCompletableFuture()
+        .join();
+    ada.await("records?topic=salaries&partition=0", it -> it.path("next").asInt() == 2);
+    for (long offset : List.of(1L, 0L)) {
+      node.client()
+          .admin()
+          .setGroupOffsets("paid-" + offset, Map.of(new TopicPartition("salaries", 0), offset))
+          .toCompletableFuture()
+          .join();
+    }
+
+    ada.await("group?id=paid-0", it -> it.at("/rows/0/stalledMs").asInt() > 0);
+    assertEquals(List.of("0"), ada.get("group?id=paid-1").findValuesAsText("stalledMs"));
+  }
+}

@@ -1,0 +1,212 @@
+package io.tidemark.management.status;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.BrokerStatus;
+import io.tidemark.common.GroupState;
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.MetadataChange;
+import io.tidemark.controller.MetadataImage;
+import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.management.status.NodeReport.Disk;
+import io.tidemark.management.status.Peer.Contact;
+import io.tidemark.management.status.Problem.Kind;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupResponse.ListedGroup;
+import io.tidemark.protocol.GroupResponse.ListedMember;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ReplicaStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
+class StatusTest {
+  private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
+  private static final Disk SOUND = new Disk("/data", 500, 1_000, false, 1, null);
+  private static final ReplicaStatus WHOLE = new ReplicaStatus(ORDERS, 0, 100, 100, null, false);
+
+  private final Map<Integer, Peer> peers = new TreeMap<>();
+  private final List<Voter> voters = new ArrayList<>();
+  private final List<ListedGroup> groups = new ArrayList<>();
+  private GroupProgress.Content unread = GroupProgress.Content.RECORDS;
+  private final GroupProgress progress = new GroupProgress(60_000, range -> unread);
+  private MetadataImage image = MetadataImage.EMPTY;
+  private List<GroupLag> stalled = List.of();
+  private int controller = 1;
+
+  StatusTest() {
+    for (int id = 1; id <= 3; id++) {
+      UUID uuid = new UUID(0, id);
+      apply(new MetadataRecord.BrokerRegistered(id, uuid, uuid, "n" + id + ":1", 0, "", 1 << 20));
+      apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
+      voters.add(new Voter(id, uuid, "n" + id + ":1"));
+      reports(id, SOUND, WHOLE);
+    }
+    apply(new MetadataRecord.TopicCreated("orders", ORDERS.topicId(), Map.of()));
+    ledBy(1, 1, 2, 3);
+  }
+
+  private void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  private void ledBy(int leader, Integer... isr) {
+    apply(
+        new MetadataRecord.PartitionChanged(
+            ORDERS,
+            new PartitionState(
+                List.of(1, 2, 3), List.of(isr), List.of(), leader, leader, 0, false)));
+  }
+
+  private void reports(int id, Disk disk, ReplicaStatus replica, Integer... silent) {
+    BrokerStatus broker = new BrokerStatus(1, voters, List.of(replica), List.of());
+    peers.put(
+        id,
+        Peer.of(
+            new NodeReport(600_000, broker, disk, id == 1 ? groups : List.of(), List.of(silent)),
+            0));
+  }
+
+  private ClusterView view() {
+    return new ClusterView(1, image, controller, voters, peers);
+  }
+
+  private Status status() {
+    return Status.of(view(), stalled, new History(), List.of());
+  }
+
+  private void assertOnly(Kind kind, String text) {
+    assertFalse(status().healthy());
+    assertEquals(List.of(kind), status().problems().stream().map(Problem::kind).toList());
+    assertTrue(status().problems().get(0).text().contains(text), status().problems()::toString);
+  }
+
+  @Test
+  void a_healthy_cluster_has_no_problem() {
+    assertTrue(status().healthy());
+    assertEquals("The only partition is in sync on 3 nodes", status().summary());
+  }
+
+  @Test
+  void a_dead_process_is_down_before_the_controller_knows() {
+    peers.put(3, Peer.without(Contact.ENDED));
+    assertOnly(Kind.NODE_DOWN, "2 of 3 left, and needs 2");
+    assertEquals("Node 3 is down", status().summary());
+  }
+
+  @Test
+  void a_silent_node_is_unreachable() {
+    apply(new MetadataRecord.BrokerFenced(3, image.brokers().get(3).epoch(), true));
+    peers.put(3, Peer.without(Contact.SILENT));
+    assertOnly(Kind.NODE_UNREACHABLE, "the network is cut");
+  }
+
+  @Test
+  void a_cut_between_two_other_nodes_needs_the_word_of_both() {
+    reports(2, SOUND, WHOLE, 3);
+    assertTrue(status().healthy());
+    reports(3, SOUND, WHOLE, 2);
+    assertOnly(Kind.NODE_UNREACHABLE, "Nodes 2 and 3");
+  }
+
+  @Test
+  void a_replica_that_is_not_in_sync_is_explained_by_its_cause() {
+    ledBy(1, 1, 2);
+    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 40, 40, null, false));
+    assertOnly(Kind.FOLLOWER_BEHIND, "60 records behind");
+    reports(3, new Disk("/data", 0, 1_000, true, 1, null), WHOLE);
+    assertOnly(Kind.DISK_FULL, "node 3");
+    reports(3, new Disk("/data", 0, 0, false, 0, "is gone"), WHOLE);
+    assertOnly(Kind.DISK_FAILED, "/data is gone");
+    reports(3, SOUND, new ReplicaStatus(ORDERS, -1, -1, -1, "I/O error", false));
+    assertOnly(Kind.DISK_FAILED, "I/O error");
+    reports(3, SOUND, new ReplicaStatus(ORDERS, -1, -1, -1, "checksum", true));
+    assertOnly(Kind.LOG_DAMAGED, "partition 0 of topic 'orders' on node 3");
+  }
+
+  @Test
+  void a_voter_with_another_directory_is_lost() {
+    voters.set(2, new Voter(3, new UUID(9, 9), "n3:1"));
+    assertOnly(Kind.VOTER_LOST, "voter 3");
+  }
+
+  @Test
+  void a_node_without_a_controller_does_not_call_the_cluster_healthy() {
+    controller = -1;
+    assertOnly(Kind.NO_CONTROLLER, "out of date");
+  }
+
+  @Test
+  void the_wrong_clock_may_be_that_of_the_node_that_looks() {
+    List.of(2, 3).forEach(id -> peers.put(id, Peer.of(peers.get(id).report(), -300_000)));
+    assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
+  }
+
+  private GroupLag groupAt(long offset, long nowMs) {
+    groups.clear();
+    groups.add(
+        new ListedGroup(
+            "billing",
+            List.of(new ListedMember("a", List.of(ORDERS))),
+            offset < 0 ? List.of() : List.of(new CommittedOffset(ORDERS, offset, 0)),
+            GroupState.STABLE,
+            "consumer"));
+    return progress.update(view(), nowMs).get(0);
+  }
+
+  @Test
+  void a_group_stalls_only_while_it_has_lag_and_commits_nothing() {
+    assertEquals(0, groupAt(-1, 0).lag());
+    groupAt(40, 0);
+    stalled = List.of(groupAt(40, 90_000));
+    assertOnly(Kind.GROUP_STALLED, "for 90 s in partition 0 of topic 'orders', at offset 40");
+    assertEquals(0, groupAt(41, 100_000).stalledMs());
+    groupAt(100, 110_000);
+    reports(1, SOUND, new ReplicaStatus(ORDERS, 0, 101, 101, null, false));
+    assertEquals(0, groupAt(100, 900_000).stalledMs());
+  }
+
+  @Test
+  void equal_changes_become_one_event() {
+    MetadataImage before = image;
+    ledBy(2, 2, 3);
+    History history = new History();
+    for (int ms = 0; ms < 1_000; ms++) {
+      for (History.Change change :
+          History.changesIn(new MetadataChange(before, image, Set.of(ORDERS)))) {
+        history.add(change, ms);
+      }
+    }
+    assertEquals(
+        List.of(
+            "Node 2 became the leader of 1,000 partitions",
+            "Node 1 left the in-sync replicas of 1,000 partitions"),
+        history.events(view(), List.of()).stream().map(Event::text).toList());
+  }
+
+  @Test
+  void the_documentation_explains_each_kind_of_problem() throws IOException {
+    String page = Files.readString(Path.of("../docs/operating.md"));
+    assertEquals(
+        List.of(), Stream.of(Kind.values()).filter(it -> !page.contains("`" + it + "`")).toList());
+  }
+
+  @Test
+  void transaction_markers_do_not_stall_a_group() {
+    unread = GroupProgress.Content.NOTHING;
+    groupAt(99, 0);
+    assertEquals(0, groupAt(99, 90_000).stalledMs());
+  }
+}

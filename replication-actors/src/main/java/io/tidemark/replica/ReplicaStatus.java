@@ -1,0 +1,17 @@
+package io.tidemark.replica;
+
+import io.tidemark.protocol.PartitionId;
+
+/**
+ * The state of a replica, for monitoring. Its offsets are −1 while it does not run.
+ *
+ * @param failure why the replica is offline; null when its log works
+ * @param damaged whether its log has unreadable records
+ */
+public record ReplicaStatus(
+    PartitionId partition,
+    long startOffset,
+    long endOffset,
+    long highWatermark,
+    String failure,
+    boolean damaged) {}

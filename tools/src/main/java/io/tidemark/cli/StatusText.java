@@ -1,0 +1,67 @@
+package io.tidemark.cli;
+
+import io.tidemark.management.status.NodeReport;
+import io.tidemark.management.status.Problem;
+import io.tidemark.management.status.Severity;
+import io.tidemark.management.status.Status;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** A cluster's status for a terminal. */
+final class StatusText {
+  private static final int EVENTS = 8;
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("MMM d HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
+
+  private StatusText() {}
+
+  static String of(Status status) {
+    List<String> lines = new ArrayList<>(List.of(status.summary(), ""));
+    for (Problem problem : status.problems()) {
+      lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
+      lines.add("%-9s What to do: %s".formatted("", problem.advice()));
+      lines.add("");
+    }
+    String row = "%-5s %-12s %-11s %6s %14s %11s  %s";
+    lines.add(row.formatted("node", "state", "quorum", "leads", "in sync", "free disk", "address"));
+    for (Status.Node node : status.nodes()) {
+      String vote = node.voter() ? "voter" : "-";
+      lines.add(
+          row.formatted(
+              node.id(),
+              node.state().name().toLowerCase(Locale.ROOT),
+              node.controller() ? "controller" : vote,
+              node.leaders(),
+              node.inSync() + " of " + node.replicas(),
+              free(node.disk()),
+              node.address()));
+    }
+    lines.add("");
+    lines.add("Last events, as node %d saw them:".formatted(status.seenBy()));
+    status.events().stream()
+        .limit(EVENTS)
+        .forEach(
+            it ->
+                lines.add(
+                    "%s %s %s"
+                        .formatted(
+                            TIME.format(Instant.ofEpochMilli(it.timeMs())),
+                            it.severity() == Severity.INFO ? " " : "!",
+                            it.text())));
+    // Clients choose the names of groups, and must not send commands to the terminal with them.
+    return lines.stream()
+        .map(it -> it.replaceAll("\\p{Cc}", "?"))
+        .collect(Collectors.joining(System.lineSeparator()));
+  }
+
+  private static String free(NodeReport.Disk disk) {
+    return disk == null || disk.sizeBytes() == 0
+        ? "-"
+        : String.format(Locale.ROOT, "%.1f GiB", disk.freeBytes() / (double) (1 << 30));
+  }
+}

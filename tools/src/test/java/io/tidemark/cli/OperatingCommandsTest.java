@@ -1,0 +1,146 @@
+package io.tidemark.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cli.local.Answers;
+import io.tidemark.cli.local.Directories;
+import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.client.TopicFailure;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.protocol.TopicName;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs each command of docs/operating.md in a shell, against three node processes. */
+@Tag("long")
+class OperatingCommandsTest {
+  private static final Pattern BLOCK = Pattern.compile("```sh\\R(.*?)```", Pattern.DOTALL);
+  private static final String STATUS = "/tidemark/api/status";
+  private static final String HEALTHY = "\"healthy\":true";
+
+  /** The commands that have not run yet, by their heading. */
+  private final Map<String, List<String>> commands = new TreeMap<>();
+
+  private HttpCluster cluster;
+
+  @Test
+  void each_command_does_what_the_page_says(@TempDir Path dir) throws Exception {
+    for (String section : Files.readString(Path.of("../docs/operating.md")).split("\\R#+ ")) {
+      BLOCK
+          .matcher(section)
+          .results()
+          .flatMap(it -> it.group(1).lines())
+          .forEach(
+              line ->
+                  commands
+                      .computeIfAbsent(
+                          section.lines().findFirst().orElseThrow(), it -> new ArrayList<>())
+                      .add(line));
+    }
+    try (HttpCluster started =
+        new HttpCluster(
+            dir,
+            "-Dakka.management.http.route-providers-read-only=false",
+            "-Dtidemark.management.group-stalled-after=1s")) {
+      cluster = started;
+      cluster.start();
+      look();
+      loseNode();
+      removeNode();
+      stallGroup();
+    }
+    assertEquals(Map.of(), commands, "commands that this test does not run");
+  }
+
+  private void look() throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.await(node, STATUS, HEALTHY);
+    }
+    run(
+        "Is it healthy?",
+        0,
+        "All 6 partitions are in sync on 3 nodes",
+        HEALTHY,
+        "OK",
+        "OK",
+        "tidemark_ready 1");
+    run("The network is cut", 0, "as node 3 saw them");
+    run("A follower is slow", 0, "\"lag\":0");
+    run("A clock is wrong", 0, "UTC");
+    run("Change a log level", 0, "\"io.tidemark.replica\":\"DEBUG\"", "ROOT");
+    run("The disk is full", 0, "orders", "\"startOffset\":1000");
+  }
+
+  private void loseNode() throws Exception {
+    cluster.nodes.stop(3);
+    cluster.await(1, STATUS, "NODE_DOWN");
+    run("A node is down", 1, "Node 3 is down");
+    run("A log is damaged", 0, "");
+    run("Repair a damaged quorum epoch", 0, "is sound");
+    run("A disk is dead", 0, "/");
+
+    Directories.delete(cluster.nodes.dataOf(3));
+    cluster.nodes.start(3);
+    cluster.await(1, STATUS, "VOTER_LOST");
+    run("A voter is lost", 0, "done", "done");
+    cluster.await(1, STATUS, HEALTHY);
+  }
+
+  private void removeNode() throws Exception {
+    TidemarkAdmin admin = cluster.client().admin();
+    Answers.await(
+        admin.setGroupOffsets("billing", Map.of(new TopicPartition(HttpCluster.TOPIC, 0), 1_200L)));
+    for (String topic : List.of(HttpCluster.TOPIC, TopicName.GROUPS)) {
+      int partitions = Answers.await(cluster.client().describeTopic(topic)).partitions().size();
+      for (int partition = 0; partition < partitions; partition++) {
+        Answers.await(admin.reassignPartition(topic, partition, List.of(1, 2)));
+      }
+    }
+    cluster.await(1, STATUS, "\"replicas\":0");
+    assertThrows(TopicFailure.class, () -> Answers.await(admin.unregisterBroker(3)));
+    cluster.nodes.kill(3);
+    cluster.await(1, STATUS, "NODE_DOWN");
+    run("Add or remove a node", 0, "done", "done");
+    cluster.await(1, STATUS, "in sync on 2 nodes");
+    Answers.await(admin.unregisterBroker(3));
+  }
+
+  private void stallGroup() throws Exception {
+    cluster.await(1, STATUS, "Group 'billing' has no members, and has not moved");
+    run("A group does not move", 0, "\"committed\":1200", "\"offset\":1200");
+  }
+
+  /**
+   * @param outputs a part of the output of each command below the heading
+   */
+  private void run(String heading, int exitCode, String... outputs) throws Exception {
+    List<String> lines = commands.remove(heading);
+    assertEquals(outputs.length, lines.size(), heading);
+    for (int i = 0; i < outputs.length; i++) {
+      String line =
+          lines
+              .get(i)
+              .replace("node-1:8558", cluster.nodes.httpOf(1))
+              .replace("node-3:8558", cluster.nodes.httpOf(3))
+              .replace("DIR", "'" + cluster.nodes.dataOf(3) + "'")
+              .replace(
+                  "bin/tidemark",
+                  "'" + String.join("' '", ForkedJava.production()) + "' " + Main.class.getName());
+      Process shell = new ProcessBuilder("sh", "-c", line).redirectErrorStream(true).start();
+      String output = new String(shell.getInputStream().readAllBytes(), UTF_8);
+      assertEquals(exitCode, shell.waitFor(), lines.get(i) + "\n" + output);
+      assertTrue(output.contains(outputs[i]), lines.get(i) + "\n" + output);
+    }
+  }
+}
