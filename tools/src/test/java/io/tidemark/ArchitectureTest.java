@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Modifier;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -418,5 +421,34 @@ class ArchitectureTest {
     String name = type.getBaseComponentType().getName();
     String outermost = name.indexOf('$') < 0 ? name : name.substring(0, name.indexOf('$'));
     return outermost.startsWith(ROOT) ? outermost.substring(ROOT.length()) : "";
+  }
+
+  @Test
+  void the_public_api_shows_no_types_of_the_protocol() {
+    Set<String> api =
+        Set.of(
+            ROOT + "client",
+            ROOT + "cluster",
+            ROOT + "common",
+            ROOT + "serialization",
+            ROOT + "management");
+    List<String> shown =
+        classes.stream()
+            .filter(it -> api.contains(it.getPackageName()))
+            .map(it -> it.reflect())
+            .filter(it -> Modifier.isPublic(it.getModifiers() & it.getNestHost().getModifiers()))
+            .flatMap(
+                it ->
+                    Stream.<Executable>concat(
+                        Stream.of(it.getMethods()), Stream.of(it.getConstructors())))
+            .map(Executable::toGenericString)
+            .toList();
+
+    assertTrue(shown.stream().anyMatch(it -> it.contains("Producer.send(")));
+    assertEquals(
+        List.of(),
+        shown.stream()
+            .filter(it -> it.contains(ROOT + "wire.") || it.contains(ROOT + "protocol."))
+            .toList());
   }
 }
