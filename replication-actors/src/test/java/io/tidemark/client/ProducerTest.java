@@ -200,7 +200,7 @@ class ProducerTest {
             producer.send(new ProducerRecord<>("__consumer_offsets", "tea")));
 
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, failure.error());
-    assertTrue(failure.getMessage().contains("consumer groups"), failure.getMessage());
+    assertTrue(failure.getMessage().contains("internal topic"), failure.getMessage());
   }
 
   @Test

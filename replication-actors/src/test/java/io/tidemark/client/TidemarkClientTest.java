@@ -10,6 +10,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -286,6 +287,13 @@ class TidemarkClientTest {
         message -> {
           if (message instanceof ListTopics list) {
             list.replyTo().tell(new TopicsListed(ErrorCode.NONE, Map.of()));
+          } else if (message instanceof AskGroup ask
+              && ask.request() instanceof GroupRequest.DescribeGroup) {
+            ask.replyTo()
+                .tell(
+                    new GroupAnswered(
+                        ask.requestId(),
+                        ask.request().refused(ErrorCode.GROUP_ID_NOT_FOUND, "none")));
           } else if (message instanceof AskGroup ask) {
             boolean isLoading = asked.incrementAndGet() == 1;
             ask.replyTo()
