@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Transactions of Kafka's Java client. */
 @Timeout(120)
-class TransactionsTest {
+class TransactionalClientTest {
   private static final int PORT = FreePorts.find(1).get(0);
 
   @RegisterExtension
