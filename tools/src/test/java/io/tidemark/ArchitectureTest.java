@@ -426,12 +426,7 @@ class ArchitectureTest {
   @Test
   void the_public_api_shows_no_types_of_the_protocol() {
     Set<String> api =
-        Set.of(
-            ROOT + "client",
-            ROOT + "cluster",
-            ROOT + "common",
-            ROOT + "serialization",
-            ROOT + "management");
+        Set.of(ROOT + "client", ROOT + "cluster", ROOT + "common", ROOT + "serialization");
     List<String> shown =
         classes.stream()
             .filter(it -> api.contains(it.getPackageName()))

@@ -34,6 +34,7 @@ class DispatchTest {
           Map.entry("ControllerReplica QuorumEffect", "QuorumTransport sends the others"),
           Map.entry("QuorumTransport QuorumEffect", "ControllerReplica does the others"),
           Map.entry("ControllerReplica ReplicaEffect", "refused: a quorum does not want them"),
+          Map.entry("GroupCoordinator GroupRequest", "Groups gets the others"),
           Map.entry("Groups GroupRequest", "the last kind is cast, which fails for others"),
           Map.entry("LeaderRole ReplicaRequest", "refused with INVALID_REQUEST"),
           Map.entry("PartitionLeaderCore ReplicaRequest", "refused: partitions have no snapshots"),

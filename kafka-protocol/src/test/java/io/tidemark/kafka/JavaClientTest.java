@@ -116,6 +116,8 @@ class JavaClientTest {
       List<String> found = new ArrayList<>();
       consumer.poll(Duration.ofSeconds(10)).forEach(record -> found.add(record.value()));
       assertEquals(List.of("later"), found);
+      // Closing would wait for the next long poll.
+      producer.send(new ProducerRecord<>("many", 0, null, "last")).get();
     }
   }
 

@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications bring another Jackson, as those on Spring Boot do. */
+@Tag("long")
 class OtherJacksonTest {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
   private static final long LOOK_MILLIS = 50;
