@@ -45,9 +45,8 @@ final class Markers {
   }
 
   void send(TransactionMetadata decided) {
-    if (decided.partitions
-        .isEmpty()) { // Not at once: waiting requests must not change the state before the decision
-      // is answered.
+    if (decided.partitions.isEmpty()) {
+      // Later, so that waiting requests do not change the state before the decision is answered.
       retries.add(() -> written.accept(decided));
       return;
     }
