@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.GroupRequest.Leave;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Assigned;
@@ -14,7 +15,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assignment;
@@ -51,45 +51,53 @@ final class ConsumerHeartbeats {
   }
 
   void answer(
-      ConsumerGroupHeartbeatRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+      ConsumerGroupHeartbeatRequest request, Client client, Consumer<AbstractResponse> answer) {
+    Caller caller = client.caller();
     ConsumerGroupHeartbeatRequestData data = request.data();
     Consumer<ConsumerGroupHeartbeatResponseData> reply =
         response -> answer.accept(new ConsumerGroupHeartbeatResponse(response));
+    String instance =
+        data.instanceId() != null
+            ? data.instanceId()
+            : members.instanceOf(data.groupId(), data.memberId());
     if (!groups.mayRead(caller, data.groupId())) {
       reply.accept(failed(Errors.GROUP_AUTHORIZATION_FAILED, null));
-    } else if (data.subscribedTopicRegex() != null && !data.subscribedTopicRegex().isEmpty()) {
+
+    } else if (data.memberEpoch() != 0
+        && members.refusal(data.groupId(), instance, data.memberId())
+            == Errors.FENCED_INSTANCE_ID) {
       reply.accept(
-          failed(
-              Errors.INVALID_REQUEST,
-              "Tidemark has no subscriptions by regular expression for group.protocol=consumer;"
-                  + " use group.protocol=classic, or name the topics"));
+          failed(Errors.FENCED_INSTANCE_ID, "another consumer has this group.instance.id"));
+    } else if (data.memberEpoch()
+        == ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
+      // Its partitions wait for it until its session ends.
+      reply.accept(left(data, ErrorCode.NONE));
     } else if (data.memberEpoch() < 0) {
-      members.remove(data.groupId(), data.memberId());
+      String id = Members.idOf(instance, data.memberId());
+      members.remove(data.groupId(), id);
       groups.ask(
-          caller,
-          new Leave(data.groupId(), data.memberId()),
-          left ->
-              reply.accept(
-                  new ConsumerGroupHeartbeatResponseData()
-                      .setErrorCode(KafkaErrors.codeOf(left.error()))
-                      .setMemberId(data.memberId())
-                      .setMemberEpoch(data.memberEpoch())));
+          caller, new Leave(data.groupId(), id), done -> reply.accept(left(data, done.error())));
     } else if (data.memberEpoch() == 0) {
       String id = data.memberId().isEmpty() ? UUID.randomUUID().toString() : data.memberId();
-      Subscription wanted = subscription(data, new Subscription(List.of(), Set.of()));
-      GroupMember member = new GroupMember(data.groupId(), id, id, SESSION_TIMEOUT_MS, wanted);
+      Subscription nothing = new Subscription(List.of(), Set.of());
+      GroupMember member =
+          new GroupMember(
+              data.groupId(), Members.idOf(instance, id), id, SESSION_TIMEOUT_MS, nothing);
+      subscribe(member, data, caller);
+      member.client = client;
       member.tellGeneration(MEMBER_EPOCH);
       members.add(member);
       groups.ask(caller, member.join(), joined -> reply.accept(told(member, joined)));
     } else {
-      GroupMember member = members.find(data.groupId(), null, data.memberId(), data.memberEpoch());
+      GroupMember member =
+          members.find(data.groupId(), instance, data.memberId(), data.memberEpoch());
       if (member == null) {
         // Perhaps the coordinator was elsewhere before: it joins again, under the same id.
         reply.accept(
             failed(Errors.FENCED_MEMBER_EPOCH, "the member is not known here; join again"));
         return;
       }
-      member.subscribe(subscription(data, member.subscription()));
+      subscribe(member, data, caller);
       // A client names all of it when an answer may have been lost.
       boolean isWhole = data.subscribedTopicNames() != null && data.topicPartitions() != null;
       groups.ask(
@@ -99,13 +107,25 @@ final class ConsumerHeartbeats {
     }
   }
 
+  private static ConsumerGroupHeartbeatResponseData left(
+      ConsumerGroupHeartbeatRequestData data, ErrorCode error) {
+    return new ConsumerGroupHeartbeatResponseData()
+        .setErrorCode(KafkaErrors.codeOf(error))
+        .setMemberId(data.memberId())
+        .setMemberEpoch(data.memberEpoch());
+  }
+
   /** A field that is null has not changed. */
-  private Subscription subscription(ConsumerGroupHeartbeatRequestData data, Subscription before) {
-    List<String> topics =
-        data.subscribedTopicNames() == null ? before.topics() : data.subscribedTopicNames();
-    if (data.topicPartitions() == null) {
-      return new Subscription(topics, before.owned());
-    }
+  private void subscribe(
+      GroupMember member, ConsumerGroupHeartbeatRequestData data, Caller caller) {
+    member.choice = member.choice.after(data);
+    member.subscribe(
+        new Subscription(
+            member.choice.topics(broker, caller),
+            data.topicPartitions() == null ? member.subscription().owned() : owned(data)));
+  }
+
+  private Set<PartitionId> owned(ConsumerGroupHeartbeatRequestData data) {
     Topics known = new Topics(broker.image());
     Set<PartitionId> owned = new HashSet<>();
     for (ConsumerGroupHeartbeatRequestData.TopicPartitions topic : data.topicPartitions()) {
@@ -116,7 +136,7 @@ final class ConsumerHeartbeats {
         }
       }
     }
-    return new Subscription(topics, owned);
+    return owned;
   }
 
   private static ConsumerGroupHeartbeatResponseData told(GroupMember member, GroupResponse answer) {
@@ -126,7 +146,7 @@ final class ConsumerHeartbeats {
     }
     boolean isNew = member.take(assigned);
     return new ConsumerGroupHeartbeatResponseData()
-        .setMemberId(member.id)
+        .setMemberId(member.consumersId)
         .setMemberEpoch(MEMBER_EPOCH)
         .setHeartbeatIntervalMs(
             assigned.settled() && !member.hasToRevoke()
@@ -140,12 +160,7 @@ final class ConsumerHeartbeats {
     for (AssignedPartition each : partitions) {
       UUID id = each.partition().topicId();
       topics
-          .computeIfAbsent(
-              id,
-              topic ->
-                  new TopicPartitions()
-                      .setTopicId(
-                          new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits())))
+          .computeIfAbsent(id, topic -> new TopicPartitions().setTopicId(Topics.idOf(id)))
           .partitions()
           .add(each.partition().partition());
     }

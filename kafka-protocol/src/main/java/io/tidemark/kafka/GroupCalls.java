@@ -9,8 +9,10 @@ import io.tidemark.protocol.GroupResponse;
 import io.tidemark.request.Caller;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 
 /** Asks the group coordinator on this broker. Each question gets exactly one answer. */
 final class GroupCalls {
@@ -24,22 +26,24 @@ final class GroupCalls {
   }
 
   void ask(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
-    AtomicBoolean isAnswered = new AtomicBoolean();
-    Consumer<GroupResponse> once =
-        response -> {
-          if (isAnswered.compareAndSet(false, true)) {
-            answer.accept(response);
-          }
-        };
-    broker.group(caller, request, once);
-    if (!isAnswered.get()) {
-      after(
-          LIMIT,
-          () ->
-              once.accept(
-                  new GroupResponse.Failed(
-                      ErrorCode.NOT_COORDINATOR, "the coordinator does not answer")));
-    }
+    ask(caller, request, LIMIT, answer);
+  }
+
+  void ask(Caller caller, GroupRequest request, Duration limit, Consumer<GroupResponse> answer) {
+    // The answer cancels this timer, which would hold the request's memory.
+    CompletableFuture<GroupResponse> once = new CompletableFuture<>();
+    once.thenAccept(answer)
+        .exceptionally(
+            fault -> {
+              LoggerFactory.getLogger(GroupCalls.class)
+                  .error("Cannot pass a coordinator's answer to a Kafka client", fault);
+              return null;
+            });
+    broker.group(caller, request, once::complete);
+    once.completeOnTimeout(
+        request.refused(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
+        limit.toMillis(),
+        TimeUnit.MILLISECONDS);
   }
 
   void after(Duration pause, Runnable action) {

@@ -26,6 +26,12 @@ final class GroupMember {
   /** Its id in its own requests. A static member gets another one at each start. */
   final String consumersId;
 
+  /** Set before it is added to {@link Members}. */
+  Client client;
+
+  /** Only with KIP-848, and only for the thread of the connections. */
+  TopicChoice choice = TopicChoice.NONE;
+
   private final int sessionTimeoutMs;
 
   /** The wanted topics, and the partitions that it reads besides its assignment. */

@@ -5,6 +5,7 @@ import io.tidemark.security.ConnectionLimits;
 import io.tidemark.settings.SettingsReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,6 +21,7 @@ import java.util.regex.Pattern;
  * @param autoCreateTopics whether a topic that a client asks for is created
  * @param maxConnections in all and per address
  * @param security who may connect
+ * @param directory the node's storage directory, which tools show
  */
 record KafkaSettings(
     int port,
@@ -27,8 +29,10 @@ record KafkaSettings(
     String advertisedHost,
     boolean autoCreateTopics,
     ConnectionLimits.Maximum maxConnections,
-    Security security) {
+    Security security,
+    String directory) {
   private static final String PATH = "tidemark.kafka.";
+  private static final String DIRECTORY = "tidemark.storage.directory";
   private static final Pattern USER = Pattern.compile("([\\w-]+):(.+)");
 
   /**
@@ -45,7 +49,10 @@ record KafkaSettings(
             advertised.isEmpty() ? host : advertised,
             isOn(read, "auto-create-topics"),
             ConnectionLimits.Maximum.from(config, "tidemark.kafka"),
-            security(read, config.getStringList(PATH + "users")));
+            security(read, config.getStringList(PATH + "users")),
+            config.hasPath(DIRECTORY)
+                ? Path.of(config.getString(DIRECTORY)).toAbsolutePath().toString()
+                : "");
     if (!settings.security.truststore().isEmpty() && settings.security.keystore().isEmpty()) {
       read.fail(PATH + "tls.keystore", "empty", "the node's own key, when there is a truststore");
     }
@@ -73,7 +80,8 @@ record KafkaSettings(
         read.text(PATH + "tls.keystore-password"),
         read.text(PATH + "tls.truststore"),
         read.text(PATH + "tls.truststore-password"),
-        passwords);
+        passwords,
+        OAuth.from(read));
   }
 
   private static boolean isOn(SettingsReader read, String name) {

@@ -5,6 +5,7 @@ import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.request.Caller;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -43,16 +44,20 @@ final class ListOffsetsRequests {
           partition.setErrorCode(error.code());
           answers.answered();
         } else {
+          var isolation = FetchRequests.isolationOf(request.data().isolationLevel());
           ask(
               caller,
-              new io.tidemark.protocol.ListOffsetsRequest(
-                  id,
-                  each.currentLeaderEpoch(),
-                  position,
-                  Math.max(0, each.timestamp()),
-                  FetchRequests.isolationOf(request.data().isolationLevel())),
-              partition,
-              answers);
+              time ->
+                  new io.tidemark.protocol.ListOffsetsRequest(
+                      id, each.currentLeaderEpoch(), position, time, isolation),
+              each.timestamp(),
+              found -> {
+                partition
+                    .setErrorCode(KafkaErrors.codeOf(found.error()))
+                    .setOffset(found.offset())
+                    .setTimestamp(found.timestamp());
+                answers.answered();
+              });
         }
       }
     }
@@ -60,26 +65,19 @@ final class ListOffsetsRequests {
 
   private void ask(
       Caller caller,
-      io.tidemark.protocol.ListOffsetsRequest request,
-      ListOffsetsPartitionResponse response,
-      Countdown answers) {
-    broker.ask(
-        caller,
-        request,
-        found -> {
-          response
-              .setErrorCode(KafkaErrors.codeOf(found.error()))
-              .setOffset(found.offset())
-              .setTimestamp(found.timestamp());
-          answers.answered();
-        });
+      Function<Long, io.tidemark.protocol.ListOffsetsRequest> at,
+      long timestamp,
+      Consumer<io.tidemark.protocol.ListOffsetsResponse> answer) {
+    if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
+      new NewestRecord(broker, caller, at, answer).find();
+    } else {
+      broker.ask(caller, at.apply(Math.max(0, timestamp)), answer);
+    }
   }
 
-  /**
-   * Null for a place that Tidemark cannot tell: the record with the latest timestamp, and tiers.
-   */
+  /** Null for the positions of tiered storage. */
   private static Position positionOf(long timestamp) {
-    if (timestamp >= 0) {
+    if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
       return Position.AT_TIME;
     }
     if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {

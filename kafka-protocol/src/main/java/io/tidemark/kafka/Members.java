@@ -1,6 +1,8 @@
 package io.tidemark.kafka;
 
+import io.tidemark.protocol.MemberIds;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -9,7 +11,6 @@ import org.apache.kafka.common.protocol.Errors;
  * each consumer joins again.
  */
 final class Members {
-  private static final String STATIC = "static-";
 
   private record Key(String groupId, String id) {}
 
@@ -22,7 +23,9 @@ final class Members {
    * @param instanceId null for one that is not static
    */
   static String idOf(String instanceId, String memberId) {
-    return instanceId == null ? memberId : STATIC + instanceId;
+    return instanceId == null || MemberIds.isOpaque(memberId)
+        ? memberId
+        : MemberIds.ofInstance(instanceId);
   }
 
   void add(GroupMember member) {
@@ -31,6 +34,24 @@ final class Members {
     // Their sessions at the coordinator have expired, too.
     members.values().removeIf(each -> each.isSilent(now));
     members.put(new Key(member.groupId, member.id), member);
+  }
+
+  /** Empty for a native member. */
+  Optional<Client> clientOf(String groupId, String id) {
+    return Optional.ofNullable(members.get(new Key(groupId, id))).map(it -> it.client);
+  }
+
+  /**
+   * The instance ID of a consumer, which KIP-848 lets it omit after its first heartbeat; or null.
+   */
+  String instanceOf(String groupId, String memberId) {
+    return members.containsKey(new Key(groupId, memberId))
+        ? null
+        : members.values().stream()
+            .filter(it -> it.groupId.equals(groupId) && it.consumersId.equals(memberId))
+            .findAny()
+            .map(it -> MemberIds.instanceOf(it.id))
+            .orElse(null);
   }
 
   void remove(String groupId, String id) {

@@ -6,13 +6,12 @@ import io.tidemark.group.GroupSettings;
 import io.tidemark.protocol.GroupRequest.Leave;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Assigned;
-import io.tidemark.protocol.GroupResponse.AssignedPartition;
+import io.tidemark.protocol.MemberIds;
 import io.tidemark.request.Caller;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.apache.kafka.common.message.ConsumerProtocolAssignment;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -23,7 +22,6 @@ import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.HeartbeatRequest;
 import org.apache.kafka.common.requests.HeartbeatResponse;
@@ -37,15 +35,13 @@ import org.apache.kafka.common.requests.SyncGroupResponse;
 /**
  * Consumers join and leave groups by Kafka's classic protocol. There, one member assigns the
  * partitions for all. Here each member hears that another one does, which does not exist, and gets
- * the coordinator's assignment.
+ * the coordinator's assignment. Members that must assign themselves are passed to {@link
+ * OpaqueMembers}.
  */
 final class MembershipRequests {
-  private static final String CONSUMERS = "consumer";
+  static final String CONSUMERS = "consumer";
 
-  /** Kafka Streams assigns by itself, under this name. */
-  private static final String STREAMS = "stream";
-
-  private static final String LEADER = "tidemark";
+  static final String LEADER = "tidemark";
 
   /** The longest wait for partitions that other members have to release first. */
   private static final long SETTLE_NANOS = 2_000_000_000L;
@@ -55,14 +51,21 @@ final class MembershipRequests {
   private final GroupCalls groups;
   private final BrokerApi broker;
   private final Members members;
+  private final OpaqueMembers opaque;
 
   MembershipRequests(BrokerApi broker, Members members) {
     this.broker = broker;
     this.members = members;
+    this.opaque = new OpaqueMembers(broker);
     this.groups = new GroupCalls(broker);
   }
 
-  void join(JoinGroupRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+  void join(JoinGroupRequest request, Client client, Consumer<AbstractResponse> answer) {
+    if (OpaqueMembers.includes(request.data())) {
+      opaque.join(request, client, answer);
+      return;
+    }
+    Caller caller = client.caller();
     JoinGroupRequestData data = request.data();
     String id = data.memberId().isEmpty() ? "consumer-" + UUID.randomUUID() : data.memberId();
     Consumer<JoinGroupResponseData> reply =
@@ -88,6 +91,7 @@ final class MembershipRequests {
             id,
             data.sessionTimeoutMs(),
             subscription);
+    member.client = client;
     // The first answer has the new assignment. The second request releases all other partitions.
     groups.ask(
         caller,
@@ -107,9 +111,7 @@ final class MembershipRequests {
 
   private Errors refusal(JoinGroupRequest request) {
     JoinGroupRequestData data = request.data();
-    if (!data.protocolType().equals(CONSUMERS)
-        || data.protocols().isEmpty()
-        || data.protocols().iterator().next().name().equals(STREAMS)) {
+    if (data.protocols().isEmpty()) {
       return Errors.INCONSISTENT_GROUP_PROTOCOL;
     }
     if (data.sessionTimeoutMs() < GroupSettings.MIN_SESSION_TIMEOUT_MS
@@ -152,6 +154,10 @@ final class MembershipRequests {
 
   void sync(SyncGroupRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     SyncGroupRequestData data = request.data();
+    if (MemberIds.isOpaque(data.memberId())) {
+      opaque.sync(data, caller, answer);
+      return;
+    }
     GroupMember member =
         members.find(data.groupId(), data.groupInstanceId(), data.memberId(), data.generationId());
     if (member == null) {
@@ -183,7 +189,7 @@ final class MembershipRequests {
                     new SyncGroupResponseData()
                         .setProtocolType(CONSUMERS)
                         .setProtocolName(request.data().protocolName())
-                        .setAssignment(encode(member.assigned()))));
+                        .setAssignment(Subscription.encode(member.assigned()))));
           } else {
             groups.after(PAUSE, () -> settle(request, member, caller, deadline, answer));
           }
@@ -194,27 +200,16 @@ final class MembershipRequests {
     return new SyncGroupResponse(new SyncGroupResponseData().setErrorCode(error.code()));
   }
 
-  /** In the oldest version, which all clients read. */
-  private static byte[] encode(List<AssignedPartition> partitions) {
-    ConsumerProtocolAssignment assignment = new ConsumerProtocolAssignment();
-    for (AssignedPartition each : partitions) {
-      ConsumerProtocolAssignment.TopicPartition topic =
-          assignment.assignedPartitions().find(each.topic());
-      if (topic == null) {
-        topic = new ConsumerProtocolAssignment.TopicPartition().setTopic(each.topic());
-        assignment.assignedPartitions().add(topic);
-      }
-      topic.partitions().add(each.partition().partition());
-    }
-    return MessageUtil.toVersionPrefixedBytes((short) 0, assignment);
-  }
-
   void heartbeat(HeartbeatRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     HeartbeatRequestData data = request.data();
     Consumer<Errors> reply =
         error ->
             answer.accept(
                 new HeartbeatResponse(new HeartbeatResponseData().setErrorCode(error.code())));
+    if (MemberIds.isOpaque(data.memberId())) {
+      opaque.heartbeat(data, caller, reply);
+      return;
+    }
     GroupMember member =
         members.find(data.groupId(), data.groupInstanceId(), data.memberId(), data.generationId());
     if (member == null) {

@@ -14,6 +14,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.request.Caller;
 import io.tidemark.security.RareLog;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -30,8 +31,6 @@ import org.slf4j.LoggerFactory;
 
 /** Which brokers and topics there are, and who leads which partition. */
 final class MetadataRequests {
-
-  private static final int MAX_REPLICAS = 3;
 
   private final RareLog faults = new RareLog(LoggerFactory.getLogger(MetadataRequests.class));
   private final int brokerId;
@@ -120,12 +119,15 @@ final class MetadataRequests {
                   .setLeaderEpoch(state.leaderEpoch())
                   .setReplicaNodes(state.replicas())
                   .setIsrNodes(state.isr())
-                  .setOfflineReplicas(
-                      state.replicas().stream()
-                          .filter(id -> state.offline().contains(id) || isFenced(id, image))
-                          .toList()));
+                  .setOfflineReplicas(offline(state, image)));
     }
     return described;
+  }
+
+  static List<Integer> offline(PartitionState state, MetadataImage image) {
+    return state.replicas().stream()
+        .filter(id -> state.offline().contains(id) || isFenced(id, image))
+        .toList();
   }
 
   private static boolean isFenced(int id, MetadataImage image) {
@@ -162,7 +164,7 @@ final class MetadataRequests {
 
   /** The client asks again until the topic is there. */
   private void create(String topic, Caller caller, MetadataImage image) {
-    int replicas = Math.min(MAX_REPLICAS, Math.max(1, image.brokers().size()));
+    int replicas = Topics.defaultReplicas(image);
     broker.control(
         caller,
         new CreateTopic(UUID.randomUUID(), topic, 1, replicas, Map.of()),

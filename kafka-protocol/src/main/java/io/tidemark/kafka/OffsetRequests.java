@@ -9,6 +9,7 @@ import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.MemberIds;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.request.Caller;
 import java.util.ArrayList;
@@ -90,11 +91,12 @@ final class OffsetRequests {
         };
     if (offsets.isEmpty()) {
       reply.accept(Errors.NONE);
-    } else if (data.memberId().isEmpty()) {
-      // It chooses its partitions itself.
+    } else if (data.memberId().isEmpty() || MemberIds.isOpaque(data.memberId())) {
+      // It chooses its partitions itself, or its group does.
       groups.ask(
           caller,
-          new CommitOffsets(data.groupId(), "", 0, 0, 0, offsets),
+          new CommitOffsets(
+              data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), 0, 0, offsets),
           done -> reply.accept(Errors.forCode(KafkaErrors.codeOf(done.error()))));
     } else {
       GroupMember member =

@@ -5,9 +5,8 @@ import io.tidemark.request.Caller;
 import io.tidemark.security.RareLog;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.function.Consumer;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
@@ -59,12 +58,7 @@ final class RequestRouter {
   private static final ListenerName LISTENER =
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
-  /** Answers the requests of one API. */
-  private interface Handler<T extends AbstractRequest> {
-    void handle(T request, Caller caller, Consumer<AbstractResponse> answer);
-  }
-
-  private final Map<ApiKeys, Handler<AbstractRequest>> handlers = new EnumMap<>(ApiKeys.class);
+  private final Handlers handlers;
   private final RareLog faults = new RareLog(LoggerFactory.getLogger(RequestRouter.class));
   private final ProduceRequests produces;
   private final ApiVersionCollection versions = new ApiVersionCollection();
@@ -73,56 +67,61 @@ final class RequestRouter {
    * @param brokerId this node's
    */
   RequestRouter(int brokerId, BrokerApi broker, KafkaSettings settings) {
+    this.handlers = new Handlers(broker);
     this.produces = new ProduceRequests(broker);
-    add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
-    add(
+    handlers.add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
+    handlers.add(
         ApiKeys.METADATA,
         MetadataRequest.class,
         new MetadataRequests(brokerId, broker, settings.autoCreateTopics())::answer);
-    add(ApiKeys.PRODUCE, ProduceRequest.class, produces::answer);
-    add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker)::answer);
-    add(ApiKeys.LIST_OFFSETS, ListOffsetsRequest.class, new ListOffsetsRequests(broker)::answer);
-    add(
+    handlers.add(ApiKeys.PRODUCE, ProduceRequest.class, produces::answer);
+    handlers.add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker)::answer);
+    handlers.add(
+        ApiKeys.LIST_OFFSETS, ListOffsetsRequest.class, new ListOffsetsRequests(broker)::answer);
+    handlers.add(
         ApiKeys.INIT_PRODUCER_ID,
         InitProducerIdRequest.class,
         new InitProducerIdRequests(broker)::answer);
-    add(
+    handlers.add(
         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
         OffsetsForLeaderEpochRequest.class,
         new EpochRequests(broker)::answer);
-    addGroups(broker);
+    addGroups(brokerId, broker);
     addTransactions(brokerId, broker);
     AclRequests acls = new AclRequests(broker);
-    add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
-    add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
-    add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
-    handlers.keySet().forEach(api -> versions.add(versionsOf(api)));
-    if (!settings.security().users().isEmpty()) {
+    handlers.add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
+    handlers.add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
+    handlers.add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
+    AdminApis.addTopics(handlers, broker, new ConfigRequests(brokerId, broker, settings));
+    AdminApis.addCluster(handlers, brokerId, broker, settings.directory());
+    handlers.apis().forEach(api -> versions.add(versionsOf(api)));
+    if (settings.security().hasLogin()) {
       // The connection itself answers them, before any request comes here.
       versions.add(versionsOf(ApiKeys.SASL_HANDSHAKE));
       versions.add(versionsOf(ApiKeys.SASL_AUTHENTICATE));
     }
   }
 
-  private void addGroups(BrokerApi broker) {
+  private void addGroups(int brokerId, BrokerApi broker) {
     Members members = new Members();
     MembershipRequests memberships = new MembershipRequests(broker, members);
     OffsetRequests offsets = new OffsetRequests(broker, members);
-    add(
+    handlers.add(
         ApiKeys.FIND_COORDINATOR,
         FindCoordinatorRequest.class,
         new CoordinatorRequests(broker)::answer);
-    add(ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::join);
-    add(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::sync);
-    add(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::heartbeat);
-    add(ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::leave);
-    add(
+    handlers.addWithClient(ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::join);
+    handlers.add(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::sync);
+    handlers.add(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::heartbeat);
+    handlers.add(ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::leave);
+    handlers.addWithClient(
         ApiKeys.CONSUMER_GROUP_HEARTBEAT,
         ConsumerGroupHeartbeatRequest.class,
         new ConsumerHeartbeats(broker, members)::answer);
-    add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::commit);
-    add(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::fetch);
-    add(
+    handlers.add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::commit);
+    handlers.add(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::fetch);
+    AdminApis.addGroups(handlers, new GroupAdminRequests(brokerId, broker, members));
+    handlers.add(
         ApiKeys.TXN_OFFSET_COMMIT,
         TxnOffsetCommitRequest.class,
         new TxnOffsetCommits(broker, members)::answer);
@@ -132,21 +131,19 @@ final class RequestRouter {
     var transactions = new TransactionRequests(broker);
     var listings = new TransactionListings(brokerId, broker);
     var hanging = new HangingTransactions(broker);
-    add(
+    handlers.add(
         ApiKeys.ADD_PARTITIONS_TO_TXN,
         AddPartitionsToTxnRequest.class,
         transactions::addPartitions);
-    add(ApiKeys.ADD_OFFSETS_TO_TXN, AddOffsetsToTxnRequest.class, transactions::addOffsets);
-    add(ApiKeys.END_TXN, EndTxnRequest.class, transactions::end);
-    add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::list);
-    add(ApiKeys.DESCRIBE_TRANSACTIONS, DescribeTransactionsRequest.class, listings::describe);
-    add(ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequest.class, hanging::describeProducers);
-    add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::abort);
-  }
-
-  private <T extends AbstractRequest> void add(ApiKeys api, Class<T> type, Handler<T> handler) {
-    handlers.put(
-        api, (request, caller, answer) -> handler.handle(type.cast(request), caller, answer));
+    handlers.add(
+        ApiKeys.ADD_OFFSETS_TO_TXN, AddOffsetsToTxnRequest.class, transactions::addOffsets);
+    handlers.add(ApiKeys.END_TXN, EndTxnRequest.class, transactions::end);
+    handlers.add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::list);
+    handlers.add(
+        ApiKeys.DESCRIBE_TRANSACTIONS, DescribeTransactionsRequest.class, listings::describe);
+    handlers.add(
+        ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequest.class, hanging::describeProducers);
+    handlers.add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::abort);
   }
 
   private static ApiVersion versionsOf(ApiKeys api) {
@@ -167,7 +164,7 @@ final class RequestRouter {
    */
   void handle(ByteBuffer payload, KafkaChannel connection, InetAddress client, Exchange exchange) {
     RequestHeader header = RequestHeader.parse(payload);
-    Handler<AbstractRequest> handler = handlers.get(header.apiKey());
+    var handler = handlers.get(header.apiKey());
     if (handler == null) {
       throw new InvalidRequestException(header.apiKey() + " is not supported");
     }
@@ -198,8 +195,10 @@ final class RequestRouter {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
         produces.write(produce, caller, exchange);
       } else {
-        handler.handle(request, caller, answer);
+        handler.handle(request, new Client(caller, header.clientId()), answer);
       }
+    } catch (InvalidRegularExpression e) {
+      answer.accept(request.getErrorResponse(e));
     } catch (RuntimeException e) {
       faults.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
       exchange.closeConnection();

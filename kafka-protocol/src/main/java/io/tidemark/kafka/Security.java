@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.security.ConnectionLimits;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -36,17 +37,22 @@ record Security(
     String keystorePassword,
     String truststore,
     String truststorePassword,
-    Map<String, String> users) {
+    Map<String, String> users,
+    OAuth oauth) {
 
   private static final String PLAIN = "PLAIN";
 
   /** True when clients have to authenticate. */
   boolean authenticates() {
-    return !users.isEmpty() || !truststore.isEmpty();
+    return hasLogin() || !truststore.isEmpty();
+  }
+
+  boolean hasLogin() {
+    return !users.isEmpty() || oauth.isOn();
   }
 
   SecurityProtocol protocol() {
-    if (users.isEmpty()) {
+    if (!hasLogin()) {
       return keystore.isEmpty() ? SecurityProtocol.PLAINTEXT : SecurityProtocol.SSL;
     }
     return keystore.isEmpty() ? SecurityProtocol.SASL_PLAINTEXT : SecurityProtocol.SASL_SSL;
@@ -104,6 +110,12 @@ record Security(
             listener.configPrefix() + mechanism.toLowerCase(Locale.ROOT) + ".sasl.jaas.config";
         config.put(prefix, mechanism.equals(PLAIN) ? plainLogin() : scramLogin());
       }
+    }
+    if (oauth.isOn()) {
+      List<String> all = new ArrayList<>(users.isEmpty() ? List.of() : mechanisms());
+      all.add(OAuth.MECHANISM);
+      config.put(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, all);
+      oauth.configure(listener.saslMechanismConfigPrefix(OAuth.MECHANISM), config);
     }
     return config;
   }

@@ -1,13 +1,16 @@
 package io.tidemark.kafka;
 
+import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.message.ConsumerProtocolAssignment;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.MessageUtil;
 
 /**
  * The metadata of a consumer that joins a group.
@@ -49,5 +52,20 @@ record Subscription(List<String> topics, Set<PartitionId> owned) {
       }
     }
     return new Subscription(subscription.topics(), owned);
+  }
+
+  /** An assignment, in the oldest version, which all clients read. */
+  static byte[] encode(List<AssignedPartition> partitions) {
+    ConsumerProtocolAssignment assignment = new ConsumerProtocolAssignment();
+    for (AssignedPartition each : partitions) {
+      ConsumerProtocolAssignment.TopicPartition topic =
+          assignment.assignedPartitions().find(each.topic());
+      if (topic == null) {
+        topic = new ConsumerProtocolAssignment.TopicPartition().setTopic(each.topic());
+        assignment.assignedPartitions().add(topic);
+      }
+      topic.partitions().add(each.partition().partition());
+    }
+    return MessageUtil.toVersionPrefixedBytes((short) 0, assignment);
   }
 }

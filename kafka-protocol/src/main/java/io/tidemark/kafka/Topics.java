@@ -10,6 +10,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Finds what clients name, by the topic's name or, in newer versions, by its id. */
 final class Topics {
+  private static final int DEFAULT_REPLICAS = 3;
+
   private final MetadataImage image;
 
   Topics(MetadataImage image) {
@@ -44,7 +46,15 @@ final class Topics {
   }
 
   static Uuid idOf(Topic topic) {
-    return new Uuid(topic.id().getMostSignificantBits(), topic.id().getLeastSignificantBits());
+    return idOf(topic.id());
+  }
+
+  static Uuid idOf(UUID id) {
+    return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+  }
+
+  static int defaultReplicas(MetadataImage image) {
+    return Math.min(DEFAULT_REPLICAS, Math.max(1, image.brokers().size()));
   }
 
   static String hostOf(Broker broker) {

@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -19,6 +20,10 @@ final class Clients {
   static KafkaConsumer<String, String> consumer(int port, String... settings) {
     return new KafkaConsumer<>(
         config(port, settings), new StringDeserializer(), new StringDeserializer());
+  }
+
+  static Admin admin(int port, String... settings) {
+    return Admin.create(config(port, settings));
   }
 
   private static Map<String, Object> config(int port, String... settings) {

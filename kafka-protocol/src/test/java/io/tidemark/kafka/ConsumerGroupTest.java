@@ -2,7 +2,6 @@ package io.tidemark.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Committer;
@@ -27,12 +26,13 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RangeAssignor;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
-import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -122,6 +122,7 @@ class ConsumerGroupTest {
   private enum Protocol {
     EAGER(ASSIGNOR, PACKAGE + "RangeAssignor", "heartbeat.interval.ms", "100"),
     COOPERATIVE(ASSIGNOR, PACKAGE + "CooperativeStickyAssignor", "heartbeat.interval.ms", "100"),
+    OPAQUE(ASSIGNOR, StreamLike.class.getName(), "heartbeat.interval.ms", "100"),
     KIP_848("group.protocol", "consumer");
 
     private final List<String> settings;
@@ -160,8 +161,8 @@ class ConsumerGroupTest {
     assertEquals(all, sorted(read));
   }
 
-  private static List<String> named(String instance) {
-    List<String> settings = new ArrayList<>(Protocol.EAGER.settings);
+  private static List<String> named(Protocol protocol, String instance) {
+    List<String> settings = new ArrayList<>(protocol.settings);
     settings.addAll(List.of("group.instance.id", instance));
     return settings;
   }
@@ -169,13 +170,13 @@ class ConsumerGroupTest {
   @Test
   void a_static_member_finds_its_partitions_again_after_a_restart() throws InterruptedException {
     KIT.createTopic("static", PARTITIONS);
-    try (Member one = new Member("static", "static", named("one"));
-        Member two = new Member("static", "static", named("two"))) {
+    try (Member one = new Member("static", "static", named(Protocol.EAGER, "one"));
+        Member two = new Member("static", "static", named(Protocol.EAGER, "two"))) {
       await(() -> one.assigned.size() == 3 && two.assigned.size() == 3);
       Set<TopicPartition> before = two.assigned;
       two.leave();
 
-      try (Member again = new Member("static", "static", named("two"))) {
+      try (Member again = new Member("static", "static", named(Protocol.EAGER, "two"))) {
         await(() -> !again.assigned.isEmpty());
         assertEquals(before, again.assigned);
         assertEquals(3, one.assigned.size());
@@ -183,12 +184,15 @@ class ConsumerGroupTest {
     }
   }
 
-  @Test
-  void the_older_of_two_members_with_one_name_is_fenced() throws InterruptedException {
-    KIT.createTopic("fenced", 1);
-    try (Member older = new Member("fenced", "fenced", named("one"))) {
+  @ParameterizedTest
+  @EnumSource(names = {"EAGER", "OPAQUE", "KIP_848"})
+  void the_older_of_two_members_with_one_name_is_fenced(Protocol protocol)
+      throws InterruptedException {
+    String name = "fenced-" + protocol;
+    KIT.createTopic(name, 1);
+    try (Member older = new Member(name, name, named(protocol, "one"))) {
       await(() -> older.assigned.size() == 1);
-      try (Member newer = new Member("fenced", "fenced", named("one"))) {
+      try (Member newer = new Member(name, name, named(protocol, "one"))) {
         await(() -> newer.assigned.size() == 1);
         await(() -> older.failure instanceof FencedInstanceIdException);
       }
@@ -249,14 +253,16 @@ class ConsumerGroupTest {
   }
 
   @Test
-  void members_that_assign_by_themselves_are_refused() {
-    KIT.createTopic("streams", 1);
-    try (KafkaConsumer<String, String> consumer =
-        Clients.consumer(PORT, "group.id", "streams", ASSIGNOR, StreamLike.class.getName())) {
-      consumer.subscribe(List.of("streams"));
-
-      assertThrows(
-          InconsistentGroupProtocolException.class, () -> consumer.poll(Duration.ofSeconds(60)));
+  @Timeout(60)
+  void the_broker_resolves_a_regular_expression() {
+    KIT.createTopic("pattern-1", 1);
+    try (var consumer =
+        Clients.consumer(PORT, "group.id", "pattern", "group.protocol", "consumer")) {
+      consumer.subscribe(new SubscriptionPattern("pattern-[0-9]"));
+      while (consumer.assignment().isEmpty()) {
+        consumer.poll(Duration.ofMillis(20));
+      }
+      assertEquals(Set.of(new TopicPartition("pattern-1", 0)), consumer.assignment());
     }
   }
 

@@ -15,6 +15,8 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +27,7 @@ class SecurityTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final String PASSWORD = "with \\ and \" in it";
   private static final Path KEYS = createKeys();
+  private static final Tokens TOKENS = new Tokens();
 
   @RegisterExtension
   static final TidemarkTestKit KIT =
@@ -35,9 +38,10 @@ class SecurityTest {
                 port = %d
                 users = ["alice:with \\\\ and \\" in it"]
                 tls { keystore = "%s", keystore-password = changeit }
+                oauth { jwks-url = "%s", issuer = login, audience = tidemark }
               }
               """
-                  .formatted(PORT, KEYS));
+                  .formatted(PORT, KEYS, TOKENS.publicKeys()));
 
   private static Path createKeys() {
     try {
@@ -72,7 +76,7 @@ class SecurityTest {
   }
 
   private static KafkaProducer<String, String> producer(
-      String mechanism, String module, String password) {
+      String mechanism, String module, String password, String... more) {
     List<String> settings =
         new ArrayList<>(
             List.of(
@@ -90,6 +94,7 @@ class SecurityTest {
     settings.add(
         "org.apache.kafka.common.security.%s required username=\"alice\" password=\"%s\";"
             .formatted(module, password.replace("\\", "\\\\").replace("\"", "\\\"")));
+    settings.addAll(List.of(more));
     return Clients.producer(PORT, settings.toArray(String[]::new));
   }
 
@@ -117,5 +122,38 @@ class SecurityTest {
 
       assertInstanceOf(SaslAuthenticationException.class, refused.getCause());
     }
+  }
+
+  private static void writeWith(String... login) throws ExecutionException, InterruptedException {
+    try (var producer = producer("OAUTHBEARER", "oauthbearer.OAuthBearerLoginModule", "", login)) {
+      producer.send(new ProducerRecord<>("oauth", "value")).get();
+    }
+  }
+
+  private static String[] token(String url) {
+    return new String[] {
+      "sasl.oauthbearer.token.endpoint.url",
+      url,
+      "sasl.login.callback.handler.class",
+      OAuthBearerLoginCallbackHandler.class.getName()
+    };
+  }
+
+  private static void assertRefused(String... login) {
+    assertInstanceOf(
+        SaslAuthenticationException.class,
+        assertThrows(ExecutionException.class, () -> writeWith(login)).getCause());
+  }
+
+  @Test
+  void a_token_needs_the_right_signature_issuer_and_audience() throws Exception {
+    writeWith(token(TOKENS.issue("login", "tidemark")));
+    assertRefused(token(TOKENS.issue("other", "tidemark")));
+    assertRefused(token(TOKENS.issue("login", "other")));
+    assertRefused(token(new Tokens().issue("login", "tidemark")));
+    assertRefused(
+        "sasl.jaas.config",
+        OAuthBearerLoginModule.class.getName()
+            + " required unsecuredLoginStringClaim_sub=alice unsecuredLoginStringClaim_iss=login unsecuredLoginStringClaim_aud=tidemark;");
   }
 }

@@ -94,4 +94,14 @@ public interface BrokerApi {
 
   /** The state of this broker and its replicas. Authorize whoever gets to see it. */
   void status(Consumer<BrokerStatus> answer);
+
+  /**
+   * The size of the records in this broker's replica; 0 when {@link #describeReplica} finds none.
+   */
+  default void replicaBytes(Caller caller, PartitionId partition, Consumer<Long> answer) {
+    describeReplica(
+        caller,
+        partition,
+        found -> answer.accept(found.map(ReplicaMessage.Described::bytes).orElse(0L)));
+  }
 }

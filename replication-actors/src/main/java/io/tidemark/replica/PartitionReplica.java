@@ -282,7 +282,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
                   core.highWatermark(),
                   core.truncatedRecords(),
                   core.refusedBatches(),
-                  null));
+                  null,
+                  core.log().bytes() - core.log().deadBytes()));
     }
     return this;
   }

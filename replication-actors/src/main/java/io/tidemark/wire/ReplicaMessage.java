@@ -49,6 +49,7 @@ public sealed interface ReplicaMessage {
    * @param refusedBatches number of fetched batches that it has rejected since its start, because
    *     they were damaged or misplaced
    * @param failure why the replica is offline; null when its log works
+   * @param bytes size of its records
    */
   record Described(
       PartitionId partition,
@@ -61,12 +62,13 @@ public sealed interface ReplicaMessage {
       long highWatermark,
       long truncatedRecords,
       long refusedBatches,
-      String failure)
+      String failure,
+      long bytes)
       implements ControlMessage {
 
     /** The state of a replica whose log has failed. */
     public static Described offline(PartitionId partition, int brokerId, String failure) {
-      return new Described(partition, brokerId, false, -1, -1, -1, -1, -1, 0, 0, failure);
+      return new Described(partition, brokerId, false, -1, -1, -1, -1, -1, 0, 0, failure, 0);
     }
   }
 

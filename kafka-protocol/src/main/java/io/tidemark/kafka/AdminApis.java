@@ -1,0 +1,83 @@
+package io.tidemark.kafka;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.AddRaftVoterRequest;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.CreatePartitionsRequest;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.common.requests.DeleteGroupsRequest;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
+import org.apache.kafka.common.requests.ElectLeadersRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.ListGroupsRequest;
+import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.OffsetDeleteRequest;
+import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
+import org.apache.kafka.common.requests.UnregisterBrokerRequest;
+
+/** The APIs that Kafka's tools use. */
+final class AdminApis {
+  private AdminApis() {}
+
+  static void addTopics(Handlers handlers, BrokerApi broker, ConfigRequests configs) {
+    TopicRequests topics = new TopicRequests(broker);
+    handlers.addSteps(ApiKeys.CREATE_TOPICS, CreateTopicsRequest.class, topics::create);
+    handlers.addSteps(ApiKeys.DELETE_TOPICS, DeleteTopicsRequest.class, topics::delete);
+    handlers.addSteps(ApiKeys.CREATE_PARTITIONS, CreatePartitionsRequest.class, topics::extend);
+    handlers.addSteps(ApiKeys.DELETE_RECORDS, DeleteRecordsRequest.class, topics::deleteRecords);
+    handlers.add(
+        ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
+        DescribeTopicPartitionsRequest.class,
+        new TopicDescriptions(broker)::answer);
+    handlers.add(ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsRequest.class, configs::describe);
+    handlers.addSteps(
+        ApiKeys.INCREMENTAL_ALTER_CONFIGS, IncrementalAlterConfigsRequest.class, configs::alter);
+    handlers.addSteps(ApiKeys.ALTER_CONFIGS, AlterConfigsRequest.class, configs::replace);
+  }
+
+  static void addCluster(Handlers handlers, int brokerId, BrokerApi broker, String directory) {
+    ClusterRequests cluster = new ClusterRequests(brokerId, broker);
+    PartitionRequests partitions = new PartitionRequests(broker);
+    handlers.add(ApiKeys.DESCRIBE_CLUSTER, DescribeClusterRequest.class, cluster::describe);
+    handlers.add(ApiKeys.DESCRIBE_QUORUM, DescribeQuorumRequest.class, cluster::describeQuorum);
+    handlers.addSteps(ApiKeys.ADD_RAFT_VOTER, AddRaftVoterRequest.class, cluster::addVoter);
+    handlers.addSteps(
+        ApiKeys.REMOVE_RAFT_VOTER, RemoveRaftVoterRequest.class, cluster::removeVoter);
+    handlers.addSteps(
+        ApiKeys.UNREGISTER_BROKER, UnregisterBrokerRequest.class, cluster::unregister);
+    handlers.addSteps(
+        ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+        AlterPartitionReassignmentsRequest.class,
+        partitions::reassign);
+    handlers.add(
+        ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+        ListPartitionReassignmentsRequest.class,
+        partitions::listReassignments);
+    handlers.addSteps(ApiKeys.ELECT_LEADERS, ElectLeadersRequest.class, partitions::elect);
+    handlers.addSteps(
+        ApiKeys.DESCRIBE_LOG_DIRS,
+        DescribeLogDirsRequest.class,
+        new LogDirRequests(brokerId, broker, directory)::answer);
+    handlers.restrict(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, Operation.ALTER);
+    handlers.restrict(ApiKeys.LIST_PARTITION_REASSIGNMENTS, Operation.DESCRIBE);
+    handlers.restrict(ApiKeys.ELECT_LEADERS, Operation.ALTER);
+    handlers.restrict(ApiKeys.DESCRIBE_LOG_DIRS, Operation.DESCRIBE);
+  }
+
+  static void addGroups(Handlers handlers, GroupAdminRequests groups) {
+    handlers.addSteps(ApiKeys.LIST_GROUPS, ListGroupsRequest.class, groups::list);
+    handlers.addSteps(ApiKeys.DESCRIBE_GROUPS, DescribeGroupsRequest.class, groups::describe);
+    handlers.addSteps(ApiKeys.DELETE_GROUPS, DeleteGroupsRequest.class, groups::delete);
+    handlers.addSteps(ApiKeys.OFFSET_DELETE, OffsetDeleteRequest.class, groups::deleteOffsets);
+  }
+}

@@ -1,0 +1,57 @@
+package io.tidemark.kafka;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
+import org.jose4j.jwk.JsonWebKeySet;
+import org.jose4j.jwk.RsaJsonWebKey;
+import org.jose4j.jwk.RsaJwkGenerator;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.jwt.JwtClaims;
+import org.jose4j.lang.JoseException;
+
+/** An issuer of OAuth tokens. Its keys and tokens are files, given as URLs. */
+final class Tokens {
+  private final RsaJsonWebKey key;
+
+  Tokens() {
+    try {
+      key = RsaJwkGenerator.generateJwk(2_048);
+    } catch (JoseException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  String publicKeys() {
+    return urlOf(new JsonWebKeySet(key).toJson());
+  }
+
+  String issue(String issuer, String audience) throws JoseException {
+    JwtClaims claims = new JwtClaims();
+    claims.setSubject("alice");
+    claims.setIssuer(issuer);
+    claims.setAudience(audience);
+    claims.setIssuedAtToNow();
+    claims.setExpirationTimeMinutesInTheFuture(60);
+    claims.setClaim("roles", "x".repeat(2_000));
+    JsonWebSignature token = new JsonWebSignature();
+    token.setPayload(claims.toJson());
+    token.setKey(key.getPrivateKey());
+    token.setAlgorithmHeaderValue("RS256");
+    String url = urlOf(token.getCompactSerialization());
+    System.setProperty(BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG, url);
+    return url;
+  }
+
+  private static String urlOf(String content) {
+    try {
+      Path file = Files.writeString(Files.createTempFile("tidemark-oauth", ""), content);
+      file.toFile().deleteOnExit();
+      return file.toUri().toString();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
