@@ -26,6 +26,7 @@
     <module>projection</module>
     <module>entities</module>
     <module>management</module>
+    <module>kafka-interop</module>
     <module>benchmarks</module>
     <module>examples/event-sourced</module>
     <module>examples/replicated-map</module>

@@ -15,7 +15,8 @@ import picocli.CommandLine.Command;
     version = Main.VERSION,
     description = "A replicated, partitioned, durable log that lives inside an Akka application.",
     footer =
-        "%nbin/tidemark simulate --help: whole clusters in virtual time, with all their faults.",
+        "%nbin/tidemark simulate --help: whole clusters in virtual time, with all their faults."
+            + "%nbin/tidemark kafka-topics --help: one of Apache Kafka's own tools.",
     subcommands = {
       NodeCommand.class,
       StatusCommand.class,

@@ -66,6 +66,11 @@ public final class NodeProcesses implements AutoCloseable {
     return ports.get(ports.size() - id);
   }
 
+  /** Returns whether a node will listen on this port. */
+  public boolean uses(int port) {
+    return ports.contains(port);
+  }
+
   public List<String> clientAddresses() {
     return IntStream.rangeClosed(1, count())
         .mapToObj(id -> "127.0.0.1:" + portOf(id, Port.CLIENT))
