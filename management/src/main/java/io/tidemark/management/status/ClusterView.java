@@ -8,6 +8,7 @@ import io.tidemark.replica.ReplicaStatus;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /**
  * The cluster as one node sees it: its metadata, and the last report of each node.
@@ -33,7 +34,12 @@ public record ClusterView(
     return switch (peer(broker.id()).contact()) {
       case ENDED -> State.DOWN;
       case ANSWERED -> broker.eligible() ? State.UP : State.FENCED;
-      case AWAITED -> broker.eligible() ? State.UP : absence(broker);
+      case AWAITED -> {
+        if (broker.eligible()) {
+          yield State.UP;
+        }
+        yield broker.interrupted() || broker.shuttingDown() ? absence(broker) : State.FENCED;
+      }
       case SILENT -> absence(broker);
     };
   }
@@ -54,7 +60,8 @@ public record ClusterView(
   }
 
   boolean isVoter(int id) {
-    return voters.stream().anyMatch(it -> it.id() == id);
+    UUID directory = image.brokers().get(id).directoryId();
+    return voters.stream().anyMatch(it -> it.id() == id && it.directoryId().equals(directory));
   }
 
   /** Has the offsets −1 when the node has not reported the replica. */

@@ -106,7 +106,8 @@ public final class History {
     after.isr().stream()
         .filter(it -> !before.isr().contains(it))
         .forEach(it -> found.accept(Kind.ISR_EXPANDED, it));
-    if (isLed && after.leaderEpoch() > before.leaderEpoch()) {
+    if (isLed
+        && (after.leader() != before.leader() || after.recovering() && !before.recovering())) {
       found.accept(after.recovering() ? Kind.ELECTED_UNCLEANLY : Kind.ELECTED, after.leader());
     } else if (!isLed && before.leader() != after.leader()) {
       found.accept(Kind.LEADERLESS, before.leader());

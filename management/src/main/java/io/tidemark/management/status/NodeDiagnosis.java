@@ -44,6 +44,8 @@ final class NodeDiagnosis {
       String how = broker.shuttingDown() ? "it was shut down" : "its process has ended";
       found.add(
           Kind.NODE_DOWN.of("Node %d (%s) is down: %s.%s", id, broker.address(), how, votesLeft()));
+    } else if (state == ClusterView.State.FENCED) {
+      found.add(Kind.NODE_FENCED.of("Node %d has registered, and is not in service yet.", id));
     } else if (state == ClusterView.State.UNREACHABLE) {
       String why =
           broker.fenced() || view.controller() < 0

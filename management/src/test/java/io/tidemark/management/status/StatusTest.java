@@ -140,6 +140,7 @@ class StatusTest {
   void a_voter_with_another_directory_is_lost() {
     voters.set(2, new Voter(3, new UUID(9, 9), "n3:1"));
     assertOnly(Kind.VOTER_LOST, "voter 3");
+    assertFalse(status().nodes().get(2).voter());
   }
 
   @Test
@@ -208,5 +209,14 @@ class StatusTest {
     unread = GroupProgress.Content.NOTHING;
     groupAt(99, 0);
     assertEquals(0, groupAt(99, 90_000).stalledMs());
+  }
+
+  @Test
+  void a_node_that_has_just_started_is_not_called_unreachable() {
+    apply(
+        new MetadataRecord.BrokerRegistered(
+            3, new UUID(7, 7), new UUID(0, 3), "n3:1", 0, "", 1 << 20));
+    peers.put(3, Peer.without(Contact.AWAITED));
+    assertOnly(Kind.NODE_FENCED, "not in service yet");
   }
 }
