@@ -143,30 +143,29 @@ public final class History {
     view.peers().values().stream()
         .filter(it -> it.report() != null)
         .flatMap(History::noticesOf)
-        .sorted(Comparator.comparingLong(Event::timeMs))
-        .forEach(it -> addOnce(it, all));
+        .forEach(all::add);
     failovers.forEach(it -> all.add(it.event()));
     all.sort(Comparator.comparingLong(Event::timeMs));
     Collections.reverse(all);
     return all.stream().limit(MAX_EVENTS).toList();
   }
 
-  /** All nodes log some changes of the cluster in the same words. */
-  private static void addOnce(Event notice, List<Event> all) {
-    if (all.stream()
-        .noneMatch(
-            it -> notice.timeMs() - it.timeMs() < MERGE_MS && it.text().equals(notice.text()))) {
-      all.add(notice);
-    }
+  /**
+   * The first sentence of a log line has the fact. The rest is a forecast, which may be outdated.
+   */
+  private static String factOf(String line) {
+    return line.split("\\. ", 2)[0].replaceAll("broker(?= \\d)", "node");
   }
 
+  /** Leaves out the counts of running nodes: the events of fencing say it more exactly. */
   private static Stream<Event> noticesOf(Peer peer) {
     return peer.report().broker().notices().stream()
+        .filter(it -> !it.message().contains("nodes are running"))
         .map(
             it ->
                 new Event(
                     it.timeMs() - peer.clockAheadMs(),
                     it.error() ? Severity.WARNING : Severity.INFO,
-                    it.message()));
+                    factOf(it.message())));
   }
 }

@@ -92,7 +92,8 @@ final class NodeDiagnosis {
     } else if (disk.full()) {
       found.add(
           Kind.DISK_FULL.of(
-              "The disk of node %d is full: %s. The node rejects records.", id, space()));
+              "The disk of node %d is full: %s. The node rejects records, to keep its reserve and tidemark.storage.min-free.",
+              id, space()));
     } else if (!failed.isEmpty()) {
       found.add(
           Kind.DISK_FAILED.of(
@@ -142,7 +143,7 @@ final class NodeDiagnosis {
       long lag = behind.stream().mapToLong(it -> Math.max(0, view.lag(it, id))).sum();
       found.add(
           Kind.FOLLOWER_BEHIND.of(
-              "Node %d is %sbehind the leader in %s. It started %s ago.",
+              "Node %d is %sbehind the leader in %s. The node has been running for %s.",
               id,
               lag == 0 ? "" : Words.count(lag, "record") + " ",
               Words.partitions(behind.size(), view.image().nameOf(behind.get(0))),

@@ -29,7 +29,8 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "This is usual for some seconds after a start. If it lasts, read the node's log."),
     VOTER_LOST(
         Severity.WARNING,
-        "Remove the voter from the quorum. Then add it again, or add another node."),
+        "Remove the voter and add it again: curl -X DELETE 'HOST:PORT/tidemark/api/voters?node=ID', then the same with -X PUT."
+            + " In code: removeVoter and addVoter."),
     NO_CONTROLLER(
         Severity.CRITICAL, "Start the missing voters, and check that they reach each other."),
     LOG_DAMAGED(

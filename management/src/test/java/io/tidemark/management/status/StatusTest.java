@@ -219,4 +219,21 @@ class StatusTest {
     peers.put(3, Peer.without(Contact.AWAITED));
     assertOnly(Kind.NODE_FENCED, "not in service yet");
   }
+
+  @Test
+  void a_log_line_becomes_an_event_on_this_clock() {
+    var notices =
+        List.of(
+            new BrokerStatus.Notice(
+                9_000, true, "Log a.seg on broker 3 is damaged. It is restored soon"));
+    peers.put(
+        3,
+        Peer.of(
+            new NodeReport(
+                0, new BrokerStatus(1, voters, List.of(), notices), SOUND, List.of(), List.of()),
+            4_000));
+    assertEquals(
+        List.of(new Event(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),
+        status().events());
+  }
 }

@@ -70,7 +70,10 @@ final class MetricsCommand implements Callable<Integer> {
         off[at] = turn(without, List.of());
         on[at] = turn(with, scraped);
       }
-      with.progress().say("%s: %.0f records/s with metrics, %.0f without".formatted(pair < 0 ? "warming up" : "pair " + (pair + 1), on[at], off[at]));
+      with.progress()
+          .say(
+              "%s: %.0f records/s with metrics, %.0f without"
+                  .formatted(pair < 0 ? "warming up" : "pair " + (pair + 1), on[at], off[at]));
     }
     double[] ratios = IntStream.range(0, pairs).mapToDouble(i -> on[i] / off[i]).sorted().toArray();
     return new Figures()
