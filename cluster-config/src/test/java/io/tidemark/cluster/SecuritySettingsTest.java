@@ -27,6 +27,7 @@ class SecuritySettingsTest {
       delimiter = '|',
       value = {
         "10.0.0.1 | '' | set tidemark.security.insecure = on",
+        "10.0.0.1 | tidemark.security.secret = hidden0123456789 | does not check",
         "<getHostAddress> | '' | a loopback address",
         "127.0.0.1 | akka.remote.artery.bind.hostname = 0.0.0.0 | bind.hostname is 0.0.0.0",
         "127.0.0.1 | tidemark.security.secret = hidden | at least 16",
@@ -49,9 +50,9 @@ class SecuritySettingsTest {
   @CsvSource({
     "tidemark.security.insecure = on, 0",
     "akka.remote.artery.transport = tls-tcp, 0",
-    "tidemark.security.secret = secret0123456789, 1"
+    "'akka.remote.artery.transport = tls-tcp, tidemark.security.authorization = on', 1"
   })
-  void each_kind_of_security_allows_any_address(String settings, int warnings) {
+  void tls_or_the_setting_insecure_allows_any_address(String settings, int warnings) {
     Config config = node("10.0.0.1", settings);
 
     Tidemark.checkSettings(config);

@@ -1,13 +1,15 @@
 package io.tidemark.kafka;
 
+import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.Quota;
+import io.tidemark.security.Quotas;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
 /** A client's connection: its requests in the order of their arrival. For the loop's thread. */
-final class Connection {
+final class Connection implements ClientMemory.Holder {
   /** More than a client sends at once; what comes then stays in the socket. */
   private static final int MAX_IN_FLIGHT = 8;
 
@@ -16,7 +18,10 @@ final class Connection {
   private final ConnectionLoop loop;
   private final Deque<Exchange> exchanges = new ArrayDeque<>();
   private final long acceptedAt = System.nanoTime();
-  private boolean writing;
+  private String principal = "";
+
+  /** Of the answer that is being sent; 0 for none. */
+  private long writingBytes;
 
   /** Null until the client has authenticated. */
   private Quota quota;
@@ -48,8 +53,9 @@ final class Connection {
     return now - acceptedAt > ConnectionLimits.GREETING_NANOS;
   }
 
-  void authenticated(Quota ofPrincipal) {
-    quota = ofPrincipal;
+  void authenticated(String user, Quotas quotas) {
+    principal = user;
+    quota = quotas.of(user);
   }
 
   Quota quota() {
@@ -71,16 +77,36 @@ final class Connection {
   }
 
   boolean isWriting() {
-    return writing;
+    return writingBytes > 0;
   }
 
-  void writing(boolean isWriting) {
-    writing = isWriting;
+  void writing(long bytes) {
+    writingBytes = bytes;
+  }
+
+  @Override
+  public String principal() {
+    return principal;
+  }
+
+  @Override
+  public long bufferedBytes() {
+    long bytes = writingBytes + loop.incompleteBytes(this);
+    for (Exchange each : exchanges) {
+      bytes += each.isAnswered() && each.answer() != null ? each.answer().size() : 0;
+    }
+    return bytes;
+  }
+
+  @Override
+  public void evict() {
+    loop.fail(this, principal + " holds too much in incomplete requests and unread answers");
   }
 
   /** The memory of what is still worked on is given back, too: nobody will read more of it. */
   void end() {
     exchanges.forEach(Exchange::release);
     exchanges.clear();
+    writingBytes = 0;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.common.Acl;
+import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.Quotas;
 import io.tidemark.security.RareLog;
@@ -37,8 +38,12 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   /** Larger than a produce request with a batch for each of many partitions. */
   private static final int MAX_REQUEST_BYTES = 32 << 20;
 
+  /** Of incomplete requests and unread answers. Beyond it a connection is closed. */
+  private static final long MAX_BUFFERED_BYTES =
+      Math.max(MAX_REQUEST_BYTES, Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 8));
+
   /** Of all requests that are read or worked on. Beyond it nothing more is read. */
-  private static final long MAX_MEMORY_BYTES = 128L << 20;
+  private static final long MAX_MEMORY_BYTES = MAX_BUFFERED_BYTES * 3 / 2;
 
   private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long POLL_MS = 1_000;
@@ -54,6 +59,7 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   private final Quotas quotas;
   private final RareLog faults = new RareLog(LOG);
   private final SimpleMemoryPool memory;
+  private final ClientMemory buffers = new ClientMemory(MAX_BUFFERED_BYTES);
   private final Selector selector;
   private final Map<String, Connection> connections = new HashMap<>();
   private final Queue<SocketChannel> accepted = new LinkedBlockingQueue<>(BACKLOG);
@@ -120,6 +126,11 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
         }
         for (Connection it = answered.poll(); it != null; it = answered.poll()) {
           write(it);
+          buffers.buffersChanged(it);
+        }
+        if (memory.isOutOfMemory()) {
+          // Kafka's code takes the memory of a request as soon as its length has arrived.
+          List.copyOf(connections.values()).forEach(buffers::buffersChanged);
         }
         List.copyOf(greeting).forEach(this::checkGreeting);
         List.copyOf(throttled).forEach(this::muteOrUnmute);
@@ -127,7 +138,7 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
         selector.disconnected().forEach(this::disconnected);
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | OutOfMemoryError e) {
         faults.warn(() -> "The port for Kafka's clients has a fault; it goes on: " + e);
       }
     }
@@ -164,7 +175,7 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
 
   private void authenticated(Connection connection) {
     if (greeting.remove(connection)) {
-      connection.authenticated(quotas.of(Acl.USER + channelOf(connection).principal().getName()));
+      connection.authenticated(Acl.USER + channelOf(connection).principal().getName(), quotas);
       muteOrUnmute(connection);
     }
   }
@@ -196,7 +207,13 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
     forget(id);
   }
 
-  private void fail(Connection connection, String reason) {
+  long incompleteBytes(Connection connection) {
+    KafkaChannel channel = channelOf(connection);
+    NetworkReceive receive = channel == null ? null : channel.currentReceive();
+    return receive != null && receive.memoryAllocated() ? receive.payload().capacity() : 0;
+  }
+
+  void fail(Connection connection, String reason) {
     faults.warn(
         () ->
             "Closing the connection of a Kafka client at %s: %s"
@@ -255,7 +272,7 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
       return;
     }
     if (next != null) {
-      connection.writing(true);
+      connection.writing(next.answer().size());
       connection.quota().sent(next.answer().size(), System.nanoTime());
       selector.send(new NetworkSend(connection.id(), next.answer()));
     }
@@ -265,7 +282,7 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
   private void written(String id) {
     Connection connection = connections.get(id);
     if (connection != null) {
-      connection.writing(false);
+      connection.writing(0);
       write(connection);
     }
   }
@@ -282,6 +299,7 @@ final class ConnectionLoop implements Runnable, AutoCloseable {
       greeting.remove(connection);
       throttled.remove(connection);
       connection.end();
+      buffers.buffersChanged(connection);
     }
   }
 

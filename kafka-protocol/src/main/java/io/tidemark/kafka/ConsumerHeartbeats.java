@@ -86,8 +86,15 @@ final class ConsumerHeartbeats {
       subscribe(member, data, caller);
       member.client = client;
       member.tellGeneration(MEMBER_EPOCH);
-      members.add(member);
-      groups.ask(caller, member.join(), joined -> reply.accept(told(member, joined)));
+      groups.ask(
+          caller,
+          member.join(),
+          joined -> {
+            if (joined instanceof Assigned) {
+              members.add(member);
+            }
+            reply.accept(told(member, joined));
+          });
     } else {
       GroupMember member =
           members.find(data.groupId(), instance, data.memberId(), data.memberEpoch());

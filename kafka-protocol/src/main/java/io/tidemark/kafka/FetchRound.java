@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class FetchRound {
   /** Whatever the client would take: a response is in memory until it is sent. */
-  private static final int MAX_RESPONSE_BYTES = 16 << 20;
+  private static final int MAX_RESPONSE_BYTES =
+      (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
 
   private static final int MAX_WAIT_MS = 30_000;
 

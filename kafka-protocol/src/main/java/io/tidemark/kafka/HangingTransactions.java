@@ -100,6 +100,7 @@ final class HangingTransactions {
     for (TxnMarkerEntry marker : markers) {
       for (TopicPartition partition : marker.partitions()) {
         abort(
+            caller,
             marker,
             partition,
             error -> {
@@ -112,7 +113,8 @@ final class HangingTransactions {
     }
   }
 
-  private void abort(TxnMarkerEntry entry, TopicPartition partition, Consumer<ErrorCode> reply) {
+  private void abort(
+      Caller caller, TxnMarkerEntry entry, TopicPartition partition, Consumer<ErrorCode> reply) {
     PartitionId id =
         new Topics(broker.image())
             .partition(partition.topic(), Uuid.ZERO_UUID, partition.partition());
@@ -126,6 +128,10 @@ final class HangingTransactions {
             new TransactionMarker(
                 entry.producerId(), entry.producerEpoch(), false, entry.coordinatorEpoch()),
             true);
-    broker.ask(Caller.APPLICATION, write, written -> reply.accept(written.error()));
+    // With the rights of the application, and the name of the client for the audit log.
+    broker.ask(
+        new Caller(Caller.Kind.APPLICATION, caller.principal(), caller.host()),
+        write,
+        written -> reply.accept(written.error()));
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import com.typesafe.config.Config;
 import io.tidemark.security.ConnectionLimits;
+import io.tidemark.security.SecuritySettings;
 import io.tidemark.settings.SettingsReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,6 +59,9 @@ record KafkaSettings(
     }
     if (settings.port > 0) {
       settings.check(read, isOn(read, "allow-insecure"));
+      if (!isOn(read, "allow-insecure")) {
+        settings.checkAgainst(SecuritySettings.from(config), read);
+      }
     }
     return settings;
   }
@@ -107,6 +111,24 @@ record KafkaSettings(
           host,
           "a loopback address, since everyone who reaches the port can read and write everything;"
               + " for others, set tidemark.kafka.users, or allow-insecure = on");
+    }
+  }
+
+  /** This port must not undo the security of the node's other ports. */
+  private void checkAgainst(SecuritySettings node, SettingsReader read) {
+    if ((node.tls() || !node.secret().isEmpty()) && !security.authenticates()) {
+      read.fail(
+          PATH + "users",
+          "empty",
+          "users or a truststore, because the node's other ports authenticate; or set allow-insecure = on");
+    }
+    if (node.tls()
+        && security.keystore().isEmpty()
+        && !bindAddress().getAddress().isLoopbackAddress()) {
+      read.fail(
+          PATH + "tls.keystore",
+          "empty",
+          "a key, because the node's other ports use TLS; or set allow-insecure = on");
     }
   }
 

@@ -14,8 +14,10 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.request.Caller;
 import io.tidemark.security.RareLog;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -60,9 +62,13 @@ final class MetadataRequests {
           .forEach(it -> response.topics().add(describe(it, image)));
     } else {
       boolean mayCreate = createsTopics && request.allowAutoTopicCreation();
+      Set<String> named = new HashSet<>();
       for (MetadataRequestTopic asked : request.data().topics()) {
         Topic topic = new Topics(image).find(asked.name(), asked.topicId());
         String name = topic == null ? asked.name() : topic.name();
+        if (topic != null && !named.add(name)) {
+          continue;
+        }
         if (name != null && !name.isEmpty() && !may(caller, Operation.DESCRIBE, name)) {
           response.topics().add(denied(asked));
         } else {

@@ -163,7 +163,7 @@ final class RequestRouter {
    *     that the client could read
    */
   void handle(ByteBuffer payload, KafkaChannel connection, InetAddress client, Exchange exchange) {
-    RequestHeader header = RequestHeader.parse(payload);
+    RequestHeader header = BoundedRequest.header(payload);
     var handler = handlers.get(header.apiKey());
     if (handler == null) {
       throw new InvalidRequestException(header.apiKey() + " is not supported");
@@ -178,7 +178,7 @@ final class RequestRouter {
             SecurityProtocol.PLAINTEXT,
             ClientInformation.EMPTY,
             false);
-    AbstractRequest request = context.parseRequest(payload).request;
+    AbstractRequest request = BoundedRequest.body(context, payload);
     Caller caller =
         new Caller(Caller.Kind.CLIENT, context.principal().getName(), client.getHostAddress());
     Consumer<AbstractResponse> answer =

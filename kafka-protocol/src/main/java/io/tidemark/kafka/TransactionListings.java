@@ -16,6 +16,7 @@ import io.tidemark.request.Caller;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -90,13 +91,11 @@ final class TransactionListings {
   void list(ListTransactionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     Predicate<Description> wanted;
     try {
-      wanted =
-          filterOf(request.data())
-              .and(
-                  it ->
-                      broker.allows(
-                          caller,
-                          Access.transactionalId(Operation.DESCRIBE, it.transactionalId())));
+      Predicate<Description> visible =
+          it ->
+              broker.allows(
+                  caller, Access.transactionalId(Operation.DESCRIBE, it.transactionalId()));
+      wanted = visible.and(filterOf(request.data()));
     } catch (InvalidRegularExpression e) {
       answer.accept(request.getErrorResponse(e));
       return;
@@ -114,12 +113,16 @@ final class TransactionListings {
       coordinators.ask(
           Caller.APPLICATION,
           new ListTransactions(partition),
-          found -> {
-            synchronized (response) {
-              put(found, wanted, response);
-            }
-            answers.answered();
-          });
+          // A client's pattern must not take the coordinator's thread.
+          found ->
+              ForkJoinPool.commonPool()
+                  .execute(
+                      () -> {
+                        synchronized (response) {
+                          put(found, wanted, response);
+                        }
+                        answers.answered();
+                      }));
     }
   }
 

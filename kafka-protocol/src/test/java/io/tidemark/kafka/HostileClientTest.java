@@ -85,6 +85,25 @@ class HostileClientTest {
   }
 
   @Test
+  void a_request_with_very_many_empty_names() throws IOException {
+    ByteBuffer metadata = ByteBuffer.allocate(1_000_018).put(request(3, 1, 1)).putInt(500_000);
+    assertEnds(metadata.putInt(0, 1_000_014).array());
+  }
+
+  @Test
+  void lengths_without_their_requests_do_not_stop_the_port() throws IOException {
+    List<Socket> hoarders = new ArrayList<>();
+    for (int i = 0; i < 13; i++) {
+      hoarders.add(connect());
+      hoarders.get(i).getOutputStream().write(ByteBuffer.allocate(4).putInt(32 << 20).array());
+      awaitRoom("with hoarder " + i);
+    }
+    for (Socket socket : hoarders) {
+      socket.close();
+    }
+  }
+
+  @Test
   void a_negative_length() throws IOException {
     assertEnds(ByteBuffer.allocate(4).putInt(-5).array());
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,5 +57,17 @@ class KafkaSettingsTest {
 
   private static String quoted(String settings) {
     return settings.replaceAll("([\\w.-]+\\.[\\w.]+)", "\"$1\"");
+  }
+
+  @Test
+  void a_node_with_tls_opens_no_weaker_port() {
+    String node = "akka.remote.artery.transport = tls-tcp, tidemark.kafka { port = 9092, %s }";
+    for (String weak : List.of("", "host = \"10.0.0.1\", users = [\"a:b\"]")) {
+      var refused =
+          assertThrows(
+              IllegalArgumentException.class,
+              () -> KafkaSettings.from(config(node.formatted(weak))));
+      assertTrue(refused.getMessage().contains("the node's other ports"), refused.getMessage());
+    }
   }
 }

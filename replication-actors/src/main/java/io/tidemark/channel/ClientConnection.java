@@ -1,6 +1,7 @@
 package io.tidemark.channel;
 
 import io.tidemark.request.Caller;
+import io.tidemark.security.ClientMemory;
 import io.tidemark.security.Quota;
 import io.tidemark.wire.ClientMessages;
 import io.tidemark.wire.ReplicaMessage;
@@ -31,7 +32,8 @@ final class ClientConnection implements Connection.Handler, ClientMemory.Holder 
 
   @Override
   public long waitNanos(long now) {
-    return Math.max(quota.waitNanos(now), memory.acceptsRequests() ? 0 : MEMORY_WAIT_NANOS);
+    return Math.max(
+        quota.waitNanos(now), memory.acceptsRequests(principal()) ? 0 : MEMORY_WAIT_NANOS);
   }
 
   @Override
@@ -57,11 +59,11 @@ final class ClientConnection implements Connection.Handler, ClientMemory.Holder 
       throw new IllegalArgumentException("a client sent a reply, but was not asked");
     }
     // Only now, because an invalid request gets no answer that would free its memory.
-    memory.addRequests(bytes + REQUEST_BYTES);
+    memory.addRequests(principal(), bytes + REQUEST_BYTES);
   }
 
   private void answer(int requestBytes, Frames.Frame frame) {
-    memory.addRequests(-requestBytes - REQUEST_BYTES);
+    memory.addRequests(principal(), -requestBytes - REQUEST_BYTES);
     quota.sent(frame.bytes(), System.nanoTime());
     connection.send(frame);
     progressed();

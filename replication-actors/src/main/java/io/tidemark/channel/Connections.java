@@ -7,6 +7,7 @@ import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
+import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.RareLog;
 import io.tidemark.security.SecuritySettings;

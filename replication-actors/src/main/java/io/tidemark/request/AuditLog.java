@@ -3,7 +3,9 @@ package io.tidemark.request;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.Request;
+import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.security.RareLog;
 import java.util.EnumSet;
 import java.util.Set;
@@ -18,8 +20,10 @@ final class AuditLog {
 
   private final RareLog denials = new RareLog(LOG);
 
-  static boolean covers(Access access) {
-    return CHANGES.contains(access.operation());
+  static boolean covers(Caller caller, Access access, Request<?> request) {
+    boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
+    boolean isForcedAbort = request instanceof WriteMarkerRequest && !caller.principal().isEmpty();
+    return isForcedAbort || CHANGES.contains(access.operation()) && !isDryRun;
   }
 
   /**
@@ -43,7 +47,7 @@ final class AuditLog {
   }
 
   private static String nameOf(Caller caller) {
-    return switch (caller.kind()) {
+    return switch (caller.principal().isEmpty() ? caller.kind() : Caller.Kind.CLIENT) {
       case APPLICATION -> "The application";
       case NODE -> "The node at " + caller.host();
       case CLIENT -> caller.user() + " at " + caller.host();

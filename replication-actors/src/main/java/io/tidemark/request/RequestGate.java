@@ -5,7 +5,6 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metrics.LatencyRecorder;
 import io.tidemark.protocol.Access;
-import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -132,13 +131,13 @@ public final class RequestGate {
     if (response instanceof GroupResponse.GroupsListed page) {
       return page.withoutDetails();
     }
-    Predicate<CommittedOffset> isVisible =
-        it -> allows(caller, Access.topic(Operation.DESCRIBE, topics.apply(it.partition())));
+    Predicate<PartitionId> isVisible =
+        it -> allows(caller, Access.topic(Operation.DESCRIBE, topics.apply(it)));
     return response instanceof GroupResponse.OffsetsFetched fetched
         ? new GroupResponse.OffsetsFetched(
             fetched.error(),
-            fetched.offsets().stream().filter(isVisible).toList(),
-            fetched.unstable())
+            fetched.offsets().stream().filter(it -> isVisible.test(it.partition())).toList(),
+            fetched.unstable().stream().filter(isVisible).toList())
         : response;
   }
 
@@ -164,7 +163,7 @@ public final class RequestGate {
         };
     if (!allows(caller, access)) {
       counted.accept(refusal(caller, access, request));
-    } else if (AuditLog.covers(access)) {
+    } else if (AuditLog.covers(caller, access, request)) {
       next.accept(
           response -> {
             audit.answered(caller, access, request, response.error());

@@ -120,14 +120,15 @@ public record SecuritySettings(
     } else if (insecure || isLoopback(host)) {
       return List.of();
     } else if (!secret.isEmpty()) {
-      return List.of(
-          "tidemark.security.secret does not protect Artery's port on %s: everybody who reaches that port can read and write all data. Let only nodes reach it, or use TLS"
-              .formatted(host));
+      return read.fail(
+          path,
+          host,
+          "a loopback address, because Artery's port does not check tidemark.security.secret. Use TLS; or let only nodes reach that port, and set tidemark.security.insecure = on");
     }
     return read.fail(
         path,
         host,
-        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS or tidemark.security.secret (docs/security.md), or set tidemark.security.insecure = on");
+        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/security.md), or set tidemark.security.insecure = on");
   }
 
   /** Akka's default, {@code <getHostAddress>}, is not: it depends on the machine. */

@@ -52,7 +52,7 @@ public final class NodeProcesses implements AutoCloseable {
   public NodeProcesses(Path dir, int count, Launch launch) {
     this.dir = dir;
     this.launch = launch;
-    this.ports = FreePorts.find(count * (2 + Port.values().length));
+    this.ports = FreePorts.find(count * (3 + Port.values().length));
     this.addresses = ports.stream().limit(count).map(port -> "127.0.0.1:" + port).toList();
   }
 
@@ -63,7 +63,7 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** A free port for Kafka's clients. The node opens it only if its options say so. */
   public int kafkaPortOf(int id) {
-    return ports.get(ports.size() - id);
+    return ports.get(ports.size() - count() - id);
   }
 
   /** Returns whether a node will listen on this port. */

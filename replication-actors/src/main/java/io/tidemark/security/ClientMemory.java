@@ -1,22 +1,23 @@
-package io.tidemark.channel;
+package io.tidemark.security;
 
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the memory of all connections of the client port. Thread-safe.
+ * Bounds the memory of all connections of a port for clients. Thread-safe.
  *
  * <p>The broker frees the memory of a request when it answers, so waiting helps: the port reads
- * nothing while there are too many. Only a client frees incomplete requests and unread answers.
- * When they take too much, the principal that holds most loses a connection.
+ * nothing from a principal that has too many. Only a client frees incomplete requests and unread
+ * answers. When they take too much, the principal that holds most loses a connection.
  */
-final class ClientMemory {
+public final class ClientMemory {
   /** A connection. */
-  interface Holder {
+  public interface Holder {
     String principal();
 
     /** 0 when it is closed. */
@@ -26,6 +27,7 @@ final class ClientMemory {
   }
 
   private final long limit;
+  private final Map<String, Long> requestBytesOf = new ConcurrentHashMap<>();
   private final AtomicLong requestBytes = new AtomicLong();
 
   /** As last seen, without those that held nothing. */
@@ -34,21 +36,23 @@ final class ClientMemory {
   private long bufferedBytes;
 
   /**
-   * @param limit for requests, and again for buffers
+   * @param limit for buffers, and for each principal's requests; all requests may take twice as
+   *     much
    */
-  ClientMemory(long limit) {
+  public ClientMemory(long limit) {
     this.limit = limit;
   }
 
-  void addRequests(long bytes) {
+  public void addRequests(String principal, long bytes) {
     requestBytes.addAndGet(bytes);
+    requestBytesOf.merge(principal, bytes, (one, other) -> one + other == 0 ? null : one + other);
   }
 
-  boolean acceptsRequests() {
-    return requestBytes.get() < limit;
+  public boolean acceptsRequests(String principal) {
+    return requestBytes.get() < 2 * limit && requestBytesOf.getOrDefault(principal, 0L) < limit;
   }
 
-  synchronized void buffersChanged(Holder holder) {
+  public synchronized void buffersChanged(Holder holder) {
     update(holder);
     if (bufferedBytes > limit) {
       List.copyOf(buffered.keySet()).forEach(this::update);

@@ -1,6 +1,8 @@
-package io.tidemark.channel;
+package io.tidemark.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,5 +33,15 @@ class ClientMemoryTest {
     all.forEach(memory::buffersChanged);
 
     assertEquals(List.of(30L, 0L, 50L), all.stream().map(Held::bufferedBytes).toList());
+  }
+
+  @Test
+  void waiting_requests_of_one_principal_delay_no_other() {
+    ClientMemory memory = new ClientMemory(100);
+
+    memory.addRequests("hoarder", 110);
+
+    assertFalse(memory.acceptsRequests("hoarder"));
+    assertTrue(memory.acceptsRequests("honest"));
   }
 }

@@ -1,0 +1,76 @@
+package io.tidemark.kafka;
+
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.RequestHeader;
+
+/** Parses a request within limits, because two bytes of it can become several objects. */
+final class BoundedRequest extends ByteBufferAccessor {
+  private static final int MAX_HEADER_BYTES = 64 << 10;
+  private static final int MAX_BYTES_WITHOUT_RECORDS = 2 << 20;
+
+  /** Numbers and lengths: enough for a request that names each partition of the largest cluster. */
+  private static final int MAX_FIELDS = 200_000;
+
+  private int fields;
+
+  private BoundedRequest(ByteBuffer payload) {
+    super(payload);
+  }
+
+  static RequestHeader header(ByteBuffer payload) {
+    int end = payload.limit();
+    RequestHeader header = RequestHeader.parse(payload.limit(Math.min(end, MAX_HEADER_BYTES)));
+    payload.limit(end);
+    if (header.apiKey() != ApiKeys.PRODUCE && end > MAX_BYTES_WITHOUT_RECORDS) {
+      throw new InvalidRequestException(
+          "%s has %d bytes; allowed: %d"
+              .formatted(header.apiKey(), end, MAX_BYTES_WITHOUT_RECORDS));
+    }
+    return header;
+  }
+
+  static AbstractRequest body(RequestContext context, ByteBuffer payload) {
+    RequestHeader header = context.header;
+    // The context answers an unknown version of ApiVersions, and rejects that of other APIs.
+    return header.isApiVersionSupported()
+        ? AbstractRequest.parseRequest(
+                header.apiKey(), header.apiVersion(), new BoundedRequest(payload))
+            .request
+        : context.parseRequest(ByteBuffer.allocate(0)).request;
+  }
+
+  /** Kafka's parsers compare the length of a list with it, before they allocate the list. */
+  @Override
+  public int remaining() {
+    return Math.min(super.remaining(), MAX_BYTES_WITHOUT_RECORDS);
+  }
+
+  @Override
+  public short readShort() {
+    count();
+    return super.readShort();
+  }
+
+  @Override
+  public int readInt() {
+    count();
+    return super.readInt();
+  }
+
+  @Override
+  public int readUnsignedVarint() {
+    count();
+    return super.readUnsignedVarint();
+  }
+
+  private void count() {
+    if (++fields > MAX_FIELDS) {
+      throw new InvalidRequestException("the request has more than " + MAX_FIELDS + " fields");
+    }
+  }
+}
