@@ -4,6 +4,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
+import io.tidemark.controller.TopicConfig;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest.CreatePartitions;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
@@ -233,6 +234,10 @@ final class TopicRequests {
     if (id == null) {
       return CompletableFuture.completedFuture(
           result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
+    }
+    Topic known = broker.image().topicsById().get(id.topicId());
+    if (known != null && TopicConfig.keepsEveryRecord(known.allConfigs())) {
+      return CompletableFuture.completedFuture(result.setErrorCode(Errors.POLICY_VIOLATION.code()));
     }
     var done = new CompletableFuture<DeleteRecordsPartitionResult>();
     broker.ask(

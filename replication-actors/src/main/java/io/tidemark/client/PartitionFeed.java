@@ -7,6 +7,7 @@ import akka.stream.OverflowStrategy;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionReader.Place;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
 import java.nio.ByteBuffer;
@@ -45,6 +46,12 @@ final class PartitionFeed {
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
+
+  /**
+   * A group replaces the feeds of a deleted topic. Nobody replaces one that was assigned by hand.
+   */
+  private final boolean commitsAlone;
+
   private final int fetchMaxBytes;
   private final FetchMemory memory;
   private final SharedKillSwitch kill;
@@ -74,6 +81,9 @@ final class PartitionFeed {
     this.fetchMaxBytes = settings.fetchMaxBytes();
     this.memory = setup.memory();
     this.consumer = consumer;
+    this.commitsAlone =
+        setup.subscription() instanceof Subscription.Assignment
+            && setup.commits() != ConsumerActor.Commits.NONE;
     this.kill = KillSwitches.shared(partition.toString());
   }
 
@@ -214,6 +224,12 @@ final class PartitionFeed {
               }
               if (id == null) {
                 id = new PartitionId(served.topicId(), partition.partition());
+              } else if (commitsAlone && !id.topicId().equals(served.topicId())) {
+                throw new ReadFailure(
+                    ErrorCode.UNKNOWN_TOPIC_ID,
+                    partition.topic(),
+                    partition.partition(),
+                    "the topic was deleted and created again; restart the consumer");
               }
               List<ConsumerRecord<ByteBuffer, ByteBuffer>> records =
                   reader.recordsOf(served.response(), from.offset());

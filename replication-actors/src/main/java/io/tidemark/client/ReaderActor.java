@@ -93,6 +93,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   /** The topic that the last records came from; null before the first. */
   private UUID readFrom;
 
+  /**
+   * Whether the topic was created again since the last read. The caller's offsets are then of the
+   * old one.
+   */
+  private boolean recreated;
+
   private boolean ticking;
 
   private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
@@ -177,7 +183,10 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     } else if (call instanceof Find find) {
       return core.find(find.position(), find.timestamp(), now());
     }
-    return core.deleteBefore(((DeleteBefore) call).offset(), now());
+    long offset = ((DeleteBefore) call).offset();
+    return recreated
+        ? List.of(new ReaderEffect.OutOfRange(offset))
+        : core.deleteBefore(offset, now());
   }
 
   private Behavior<Command> onAnswered(Answered answered) {
@@ -200,6 +209,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     }
     if (topicId != null && !topicId.equals(found.topicId())) {
       core.topicIsNew();
+      recreated = true;
     }
     topicId = found.topicId();
     PartitionState state = found.partitions().get(partition);
@@ -264,6 +274,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       replicas.forget(forget.broker(), new PartitionId(topicId, partition));
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
       readFrom = topicId;
+      recreated = false;
       ((Read) calls.remove().call())
           .result()
           .complete(new Served(deliver.response(), deliver.broker(), topicId));

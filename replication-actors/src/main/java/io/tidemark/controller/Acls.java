@@ -6,6 +6,7 @@ import io.tidemark.common.Acl.Permission;
 import io.tidemark.common.Acl.Resource;
 import io.tidemark.protocol.Access;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import org.pcollections.HashTreePMap;
@@ -20,8 +21,12 @@ public final class Acls {
   static final Acls NONE = new Acls(TreePSet.empty(), HashTreePMap.empty());
 
   private static final String EVERYBODY = Acl.USER + Acl.ANY;
-  private static final Set<Operation> IMPLY_DESCRIBE =
-      Set.of(Operation.READ, Operation.WRITE, Operation.DELETE, Operation.ALTER);
+  private static final Map<Operation, Set<Operation>> IMPLIED_BY =
+      Map.of(
+          Operation.DESCRIBE,
+          Set.of(Operation.READ, Operation.WRITE, Operation.DELETE, Operation.ALTER),
+          Operation.DESCRIBE_CONFIGS,
+          Set.of(Operation.ALTER_CONFIGS));
 
   /**
    * @param name {@link Acl#ANY} for all rules that can match more than one name
@@ -121,8 +126,7 @@ public final class Acls {
   private static boolean applies(Acl acl, String host, Operation operation) {
     boolean isImplied =
         acl.permission() == Permission.ALLOW
-            && operation == Operation.DESCRIBE
-            && IMPLY_DESCRIBE.contains(acl.operation());
+            && IMPLIED_BY.getOrDefault(operation, Set.of()).contains(acl.operation());
     return (acl.host().equals(Acl.ANY) || acl.host().equals(host))
         && (acl.operation() == operation || acl.operation() == Operation.ALL || isImplied);
   }

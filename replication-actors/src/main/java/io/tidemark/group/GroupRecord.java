@@ -4,6 +4,7 @@ import io.tidemark.coordinator.CoordinatorRecord;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 
@@ -54,9 +55,9 @@ public sealed interface GroupRecord extends CoordinatorRecord {
     }
 
     static int sizeOf(String id, List<String> topics) {
-      int bytes = id.length();
+      int bytes = id.getBytes(StandardCharsets.UTF_8).length;
       for (String topic : topics) {
-        bytes += 4 + topic.length();
+        bytes += 4 + topic.getBytes(StandardCharsets.UTF_8).length;
       }
       return bytes;
     }

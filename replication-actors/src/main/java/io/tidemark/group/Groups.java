@@ -17,6 +17,7 @@ import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.Done;
 import io.tidemark.protocol.GroupResponse.Failed;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,8 +27,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The groups of one coordinator. Changes are passed on to be written to the log, and answers must
@@ -260,14 +263,29 @@ final class Groups {
 
   private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
     Failed refusal = CommitFencing.refuse(group, commit, inTransaction, versionsFrom);
-    if (refusal == null
-        && group.offsetBytesWith(commit.offsets()) > GroupSettings.MAX_OFFSET_BYTES) {
+    if (refusal == null && !makeRoom(group, commit.offsets())) {
       return new Failed(
           ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
           "the offsets of group '%s' would take more than %d bytes; use less metadata, or delete old offsets"
               .formatted(group.id, GroupSettings.MAX_OFFSET_BYTES));
     }
     return refusal == null ? keep(group) : refusal;
+  }
+
+  /** Returns whether the offsets fit, if necessary in place of those of deleted topics. */
+  private boolean makeRoom(Group group, List<CommittedOffset> offsets) {
+    if (group.offsetBytesWith(offsets) <= GroupSettings.MAX_OFFSET_BYTES) {
+      return true;
+    }
+    Set<UUID> existing =
+        topics.values().stream().map(TopicPartitions::id).collect(Collectors.toSet());
+    List<PartitionId> gone =
+        group.offsets.keySet().stream().filter(it -> !existing.contains(it.topicId())).toList();
+    if (!gone.isEmpty()) {
+      gone.forEach(group.offsets::remove);
+      log.accept(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
+    }
+    return group.offsetBytesWith(offsets) <= GroupSettings.MAX_OFFSET_BYTES;
   }
 
   /** A new, empty group for an unknown ID; see {@link #keep}. */

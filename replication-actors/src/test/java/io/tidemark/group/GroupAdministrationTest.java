@@ -2,6 +2,7 @@ package io.tidemark.group;
 
 import static io.tidemark.group.CoordinatorFixture.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
@@ -13,7 +14,9 @@ import io.tidemark.protocol.GroupRequest.FetchOffsets;
 import io.tidemark.protocol.GroupRequest.Leave;
 import io.tidemark.protocol.GroupResponse.GroupDescribed;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.PartitionId;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -75,5 +78,23 @@ class GroupAdministrationTest {
     return coordinator
         .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
         .error();
+  }
+
+  @Test
+  void offsets_of_deleted_topics_make_room() {
+    assertEquals(ErrorCode.NONE, commitWithMetadata(0));
+    for (int i = 0; i < 100; i++) {
+      var offset =
+          new CommittedOffset(new PartitionId(new UUID(99, i), 0), 1, 1, "m".repeat(4_096));
+      assertEquals(
+          ErrorCode.NONE,
+          coordinator
+              .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
+              .error());
+    }
+    assertTrue(
+        ((OffsetsFetched) coordinator.ask(new FetchOffsets(GROUP)))
+            .offsets().stream()
+                .anyMatch(it -> it.partition().equals(CoordinatorFixture.partition(0))));
   }
 }

@@ -102,4 +102,12 @@ class GroupRecordCodecTest {
         GroupRecordCodec.decode(
             GroupRecordCodec.encode(new GroupRecord.GroupExpired(7, "a\ud83d"))));
   }
+
+  @Test
+  void the_estimate_counts_bytes_and_not_characters() {
+    GroupRecord record =
+        new GroupChanged(
+            7, "g", 1, List.of(new Member("m", 1, List.of("€".repeat(249)), 1_000, List.of())));
+    assertTrue(GroupRecordCodec.encode(record).length <= record.estimatedBytes());
+  }
 }
