@@ -62,6 +62,9 @@ public final class PekkoEdition {
           new Rule(
               "(akka-projection-\\w+_2\\.13</artifactId>\\s*<version>)[\\d.]+",
               "$1" + PROJECTION_VERSION),
+          new Rule(
+              "akka-stream-kafka_2\\.13:\\S+ (org.apache.kafka:kafka-clients):[\\d.]+",
+              "pekko-connectors-kafka_2.13:1.1.0 $1:3.8.0"),
           // Pekko needs version 2 of SLF4J, and that another backend.
           new Rule("SLF4J 1\\.7", "SLF4J 2"),
           new Rule("Logback 1\\.2", "Logback 1.5"),

@@ -14,15 +14,22 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -131,6 +138,34 @@ class AuthorizationTest {
       assertEquals(Set.of("orders"), consumer.listTopics().keySet());
       consumer.subscribe(List.of("orders"));
       assertThrows(GroupAuthorizationException.class, () -> consumer.poll(Duration.ofSeconds(60)));
+    }
+  }
+
+  @Test
+  void a_user_without_rules_administers_nothing() throws Exception {
+    KIT.createTopic("guarded", 1);
+    List<String> names = List.of("guarded");
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "guarded");
+    try (Admin admin = Admin.create(as("admin"));
+        Admin alice = Admin.create(as("alice"))) {
+      admin
+          .alterConsumerGroupOffsets(
+              "guarded", Map.of(new TopicPartition("guarded", 0), new OffsetAndMetadata(0)))
+          .all()
+          .get();
+      Stream.of(
+              alice.describeTopics(names).allTopicNames(),
+              alice.deleteTopics(names).all(),
+              alice.createPartitions(Map.of("guarded", NewPartitions.increaseTo(2))).all(),
+              alice.describeConfigs(List.of(topic)).all(),
+              alice.incrementalAlterConfigs(Map.of(topic, List.of())).all(),
+              alice.deleteConsumerGroups(names).all(),
+              alice.listPartitionReassignments().reassignments(),
+              alice.electLeaders(ElectionType.UNCLEAN, null).all(),
+              alice.describeLogDirs(List.of(1)).allDescriptions(),
+              alice.describeMetadataQuorum().quorumInfo())
+          .forEach(call -> assertFails(AuthorizationException.class, call));
+      assertTrue(alice.listGroups().all().get().isEmpty());
     }
   }
 }
