@@ -18,6 +18,8 @@ import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.Throttle;
 import io.tidemark.replica.TokenBucket;
 import io.tidemark.simulation.Scheduler.Kind;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -50,6 +52,7 @@ final class BrokerShell {
 
   private int controller = -1;
   private long nextToken;
+  private final Deque<Runnable> viewsUnderWay = new ArrayDeque<>();
   private long toldAt;
   private long heardAt;
 
@@ -308,18 +311,16 @@ final class BrokerShell {
   private void tell(PartitionView view) {
     PartitionId partition = view.partition();
     ReplicaShell told = running(partition);
-    // In order, as one actor's messages to another are.
-    toldAt = Math.max(toldAt, sim.now + sim.chance.below(3 * MS));
-    node.after(
-        toldAt - sim.now,
-        Kind.LOCAL,
-        view.state(),
+    // In order, as one actor's messages to another are, even when a pause ends early.
+    viewsUnderWay.add(
         () -> {
           if (!told.isStopped()) {
             told.give(new ReplicaInput.ViewChanged(view));
             give(new BrokerInput.ViewTaken(partition, view));
           }
         });
+    toldAt = Math.max(toldAt, sim.now + sim.chance.below(3 * MS));
+    node.after(toldAt - sim.now, Kind.LOCAL, view.state(), () -> viewsUnderWay.remove().run());
   }
 
   /** One whose log failed finds out what the disk really holds. */
