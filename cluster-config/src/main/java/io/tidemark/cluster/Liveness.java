@@ -34,6 +34,7 @@ final class Liveness {
     private final Peer peer;
     private Connection connection;
     private boolean wasConnected;
+    private boolean isReported;
     private long pauseNanos;
 
     Link(int broker, Peer peer) {
@@ -65,7 +66,7 @@ final class Liveness {
     return listener.number();
   }
 
-  /** The brokers whose last known process has ended. */
+  /** The brokers whose port refuses connections, also those that this node has never reached. */
   Set<Integer> dead() {
     return Set.copyOf(dead);
   }
@@ -105,6 +106,7 @@ final class Liveness {
               new Connections.Target(Port.LIVENESS, link.peer.address(), ""),
               opened -> {
                 opened.keepIdle();
+                dead.remove(link.broker);
                 link.pauseNanos = 0;
               });
       link.connection.closed().thenRun(() -> lost(link));
@@ -120,7 +122,12 @@ final class Liveness {
    */
   private void lost(Link link) {
     link.wasConnected |= link.connection.wasConnected();
-    if (link.wasConnected && link.connection.wasRefused() && dead.add(link.broker)) {
+    boolean refused = link.connection.wasRefused();
+    if (refused && links.get(link.broker) == link) {
+      dead.add(link.broker);
+    }
+    if (refused && link.wasConnected && !link.isReported) {
+      link.isReported = true;
       died.accept(link.broker, link.peer.incarnation());
     }
     connections.schedule(link.pauseNanos, () -> connect(link));

@@ -34,12 +34,14 @@ class LostMajorityTest {
     try (nodes) {
       awaitMembers(nodes);
 
+      awaitLines(1, nodes, 2, "Node 2 ready: ");
       nodes.kill(2);
       nodes.kill(3);
 
       awaitLines(1, nodes, 1, "Node 1 starts again");
       nodes.start(2);
       awaitLines(2, nodes, 1, "Node 1 ready: ");
+      awaitLines(2, nodes, 2, "Node 2 ready: ");
       assertEquals(OptionalInt.empty(), nodes.endedByItself());
     }
     assertEquals(List.of(), warningsOfShutdown(nodes, 1));
