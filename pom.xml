@@ -40,7 +40,7 @@
     <!-- For tests, which last seconds: the second compiler would take more time than it saves. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
     <!-- Test classes that run at a time, each in a JVM of its own. -->
-    <forkCount>2</forkCount>
+    <forkCount>3</forkCount>
     <!-- Tests with many processes; see the profiles. -->
     <excludedGroups>long</excludedGroups>
     <skipTests>false</skipTests>

@@ -13,7 +13,9 @@
 
   <properties>
     <!-- They wait for elections, time-outs and processes more than they work. -->
-    <forkCount>3</forkCount>
+    <forkCount>4</forkCount>
+    <!-- The longest class, ClusterTest, starts early. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>

@@ -12,8 +12,6 @@
   <description>The command line: node, demo, bench, log, quorum and simulate</description>
 
   <properties>
-    <!-- They wait for elections, time-outs and processes more than they work. -->
-    <forkCount>3</forkCount>
     <!-- As Spring Boot 3.5 brings it. -->
     <other.jackson.version>2.19.2</other.jackson.version>
   </properties>

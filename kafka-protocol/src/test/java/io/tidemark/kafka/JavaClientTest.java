@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -95,6 +96,7 @@ class JavaClientTest {
   }
 
   @Test
+  @SuppressWarnings("try")
   void one_consumer_reads_many_partitions_and_waits_for_more() throws Exception {
     KIT.createTopic("many", 20);
     List<TopicPartition> partitions =
@@ -116,8 +118,8 @@ class JavaClientTest {
       List<String> found = new ArrayList<>();
       consumer.poll(Duration.ofSeconds(10)).forEach(record -> found.add(record.value()));
       assertEquals(List.of("later"), found);
-      // Closing would wait for the next long poll.
-      producer.send(new ProducerRecord<>("many", 0, null, "last")).get();
+      // A plain close would wait for the next long poll.
+      consumer.close(CloseOptions.timeout(Duration.ZERO));
     }
   }
 
