@@ -48,6 +48,11 @@ final class SimulatedLog {
     return states.get(written);
   }
 
+  /** What a recovery may find: even a write that has failed can be on the disk. */
+  LogState stateWithInFlight() {
+    return states.get(events.size());
+  }
+
   List<Stored> batches() {
     return batches;
   }

@@ -44,6 +44,7 @@ final class VoterMisfortune {
       Stream<List<Voter>> sets =
           Stream.of(
               log.voters(),
+              node.metadata().stateWithInFlight().voters(),
               log.quorum().voterSets().below(log.highWatermark()),
               node.isUp() ? node.quorum().core().voters() : log.voters());
       if (!sets.allMatch(set -> set.isEmpty() || keepsMajority(set, lost))) {
