@@ -10,11 +10,14 @@ import static io.tidemark.quorum.Roles.NOBODY;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.QuorumVote;
+import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteRequest;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
+import java.util.List;
 
 /** Handles messages about epochs, votes and leaders. */
 final class Elections {
@@ -163,6 +166,27 @@ final class Elections {
       return true;
     }
     return false;
+  }
+
+  /**
+   * Makes a leader of an older epoch stand for election again. This member can never follow it, and
+   * a removed voter cannot start a newer epoch itself.
+   */
+  void endOlderEpoch(HelloResponse response, QuorumStep step) {
+    if (response.epoch() >= roles.epoch()
+        || roles.leaderId() != NOBODY
+        || Epochs.isDamaged(roles.voteStore.writer().log())) {
+      return;
+    }
+    for (Voter voter : response.voters()) {
+      if (voter.id() == response.leaderId() && voter.id() != me.self()) {
+        step.add(
+            new QuorumEffect.SendEnd(
+                voter.id(),
+                new EndQuorumEpoch(
+                    roles.epoch(), NOBODY, voter.directoryId(), List.of(voter.id()))));
+      }
+    }
   }
 
   void beginArrived(BeginQuorumEpoch message, QuorumStep step) {

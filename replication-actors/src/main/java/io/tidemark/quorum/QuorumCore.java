@@ -262,6 +262,7 @@ public final class QuorumCore {
       roles.form(roles.bootstrap.answered(response), step);
     } else {
       elections.heard(response.epoch(), response.leaderId(), step);
+      elections.endOlderEpoch(response, step);
     }
   }
 

@@ -251,6 +251,18 @@ class VotingTest {
   }
 
   @Test
+  void anObserverStrandedAboveALivingLeaderEndsItsEpoch() {
+    LoneMember member = LoneMember.restarted(new UUID(8, 8), votedFor(6, 1));
+    member.pass(2_000);
+    member.give(
+        new QuorumInput.HelloAnswered(
+            new HelloResponse(2, directory(2), "host2:1", false, LoneMember.VOTERS, 3, 5)));
+    assertEquals(
+        List.of(new QuorumEffect.SendEnd(3, new EndQuorumEpoch(6, -1, directory(3), List.of(3)))),
+        member.all(QuorumEffect.SendEnd.class));
+  }
+
+  @Test
   void illegalTransitionsThrow() {
     assertThrows(IllegalStateException.class, () -> QuorumState.RESIGNED.to(QuorumState.LEADER));
     assertThrows(IllegalStateException.class, () -> QuorumState.FOLLOWER.to(QuorumState.CANDIDATE));
