@@ -95,7 +95,8 @@ class ArchitectureTest {
           Map.entry("dispatch", Set.of()),
           // Connections of the data path, beside the actor system's transport.
           Map.entry(
-              "channel", Set.of("dispatch", "wire", "protocol", "request", "security", "settings")),
+              "channel",
+              Set.of("record", "dispatch", "wire", "protocol", "request", "security", "settings")),
           Map.entry(
               "replica",
               Set.of("channel", "dispatch", "request", "wire", "protocol", "log", "record")),
@@ -223,6 +224,7 @@ class ArchitectureTest {
           Map.entry(
               "management",
               Set.of(
+                  "channel",
                   "controller",
                   "management.http",
                   "management.watch",

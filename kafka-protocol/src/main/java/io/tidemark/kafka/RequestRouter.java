@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureK
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.KafkaChannel;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.network.Send;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.requests.DescribeProducersRequest;
 import org.apache.kafka.common.requests.DescribeTransactionsRequest;
 import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.HeartbeatRequest;
 import org.apache.kafka.common.requests.InitProducerIdRequest;
@@ -184,7 +186,9 @@ final class RequestRouter {
     Consumer<AbstractResponse> answer =
         response -> {
           try {
-            exchange.answer(context.buildResponseSend(response));
+            Send send = context.buildResponseSend(response);
+            exchange.answer(
+                response instanceof FetchResponse fetched ? new FetchSend(send, fetched) : send);
           } catch (RuntimeException e) {
             faults.warn(
                 () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, header));

@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.LogEvent.BatchesAppended;
+import io.tidemark.record.ReadBuffers;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.io.IOException;
@@ -56,7 +57,7 @@ public final class BatchReader {
     if (collector.nextOffset > from) {
       ended(collector.nextOffset, collector.nextSequenceNr);
     }
-    return collector.found.flip();
+    return ReadBuffers.trim(collector.found.flip());
   }
 
   /**
@@ -178,7 +179,7 @@ public final class BatchReader {
   }
 
   private static final class Collector {
-    /** A batch of this size is probably followed by similar ones, until the answer is full. */
+    /** After so many bytes, more will probably follow until the answer is full. */
     private static final int LARGE = 32 << 10;
 
     private static final int ANSWER = 1 << 20;
@@ -203,6 +204,7 @@ public final class BatchReader {
 
     boolean entry(long sequenceNr, ByteBuffer payload) {
       nextSequenceNr = sequenceNr;
+      int eventBytes = payload.remaining();
       for (RecordBatch batch : liveBatches(log, sequenceNr, payload)) {
         if (batch.nextOffset() <= from) {
           continue;
@@ -217,14 +219,18 @@ public final class BatchReader {
         nextOffset = batch.nextOffset();
       }
       nextSequenceNr = sequenceNr + 1;
-      return sequenceNr < log.sequenceNr() && found.position() < maxBytes;
+      // An event that fits only in part is read twice, and the next one is probably like this one.
+      boolean isFull =
+          found.position()
+              >= (eventBytes < LARGE ? maxBytes : Math.max(maxBytes / 2, maxBytes - eventBytes));
+      return sequenceNr < log.sequenceNr() && !isFull;
     }
 
     private void add(RecordBatch batch) {
       int size = found.position() + batch.sizeInBytes();
       if (size > found.capacity()) {
-        int room = batch.sizeInBytes() < LARGE ? 2 * size : Math.max(2 * size, ANSWER);
-        found = ByteBuffer.allocate(Math.max(size, Math.min(room, maxBytes))).put(found.flip());
+        int room = size < LARGE ? 2 * size : Math.max(2 * size, ANSWER);
+        found = ReadBuffers.take(Math.max(size, Math.min(room, maxBytes))).put(found.flip());
       }
       found.put(batch.buffer());
     }

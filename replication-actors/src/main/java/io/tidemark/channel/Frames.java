@@ -44,8 +44,13 @@ final class Frames {
    * A frame to send.
    *
    * @param tail follows the head; often a message's records, which are not copied
+   * @param written runs when both buffers are no longer needed; never for a frame that is dropped
    */
-  record Frame(ByteBuffer head, ByteBuffer tail) {
+  record Frame(ByteBuffer head, ByteBuffer tail, Runnable written) {
+    Frame(ByteBuffer head, ByteBuffer tail) {
+      this(head, tail, () -> {});
+    }
+
     int bytes() {
       return head.remaining() + tail.remaining();
     }

@@ -144,6 +144,7 @@ final class Outbox {
       Frames.move(current.head(), buffer);
       Frames.move(current.tail(), buffer);
       if (current.bytes() == 0) {
+        current.written().run();
         current = null;
         queuedBytes.addAndGet(-currentBytes);
       }

@@ -4,7 +4,9 @@ import io.tidemark.journal.segment.EntryCursor;
 import io.tidemark.journal.segment.IndexFile;
 import io.tidemark.journal.segment.Segment;
 import io.tidemark.journal.segment.SegmentHeader;
+import io.tidemark.record.ReadBuffers;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -39,8 +41,9 @@ record LogView(
     while (at != null && at.getKey() <= upTo) {
       Map.Entry<Long, Segment> next = segments.higherEntry(at.getKey());
       long last = next == null ? upTo : Math.min(upTo, next.getValue().header.previousSequenceNr());
+      ByteBuffer buffer = ReadBuffers.take(ReadBuffers.BYTES);
       try {
-        if (from <= last && !read(at.getValue(), from, last, reader)) {
+        if (from <= last && !read(at.getValue(), from, last, buffer, reader)) {
           return;
         }
       } catch (NoSuchFileException e) {
@@ -49,17 +52,20 @@ record LogView(
         }
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
+      } finally {
+        ReadBuffers.release(buffer);
       }
       at = next;
     }
   }
 
-  private boolean read(Segment segment, long from, long last, Reader reader) throws IOException {
+  private boolean read(Segment segment, long from, long last, ByteBuffer buffer, Reader reader)
+      throws IOException {
     if (segment.index.size() == 0) {
       IndexFile.load(segment);
     }
     long start = segment.index.positionBefore(from, SegmentHeader.SIZE);
-    EntryCursor cursor = new EntryCursor(segment, start, segment.allocated());
+    EntryCursor cursor = new EntryCursor(segment, start, segment.allocated(), buffer);
     boolean atStart = start == SegmentHeader.SIZE;
     long previous = atStart ? segment.header.previousSequenceNr() : UNKNOWN;
     while (previous < last) {

@@ -23,11 +23,19 @@ public final class EntryCursor {
    * limit.
    */
   public EntryCursor(Segment segment, long position, long limit) {
+    this(
+        segment,
+        position,
+        limit,
+        ByteBuffer.allocate((int) Math.min(CHUNK, Math.max(0, limit - position))));
+  }
+
+  /** The same with a buffer of the caller's, which begins at the start of its array. */
+  public EntryCursor(Segment segment, long position, long limit, ByteBuffer buffer) {
     this.segment = segment;
     this.position = position;
     this.limit = limit;
-    long bytes = Math.min(CHUNK, Math.max(0, limit - position));
-    this.chunk = ByteBuffer.allocate((int) bytes).limit(0);
+    this.chunk = buffer.limit(0);
   }
 
   /** Moves to the next entry. Returns false, and does not move, if there is no valid entry. */
@@ -75,7 +83,8 @@ public final class EntryCursor {
     }
     ByteBuffer next = bytes > chunk.capacity() ? ByteBuffer.allocate(bytes) : chunk;
     System.arraycopy(chunk.array(), chunk.limit() - kept, next.array(), 0, kept);
-    next.clear().position(kept).limit((int) Math.min(next.capacity(), limit - position));
+    int wanted = Math.min(next.capacity(), Math.max(CHUNK, bytes));
+    next.clear().position(kept).limit((int) Math.min(wanted, limit - position));
     chunk = next;
     chunkAt = position;
     segment.read(chunk, position + kept);
