@@ -2,7 +2,9 @@ package io.tidemark.entities;
 
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
+import akka.cluster.ddata.Replicator;
 import akka.cluster.sharding.ShardCoordinator$Internal$Register;
+import akka.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
 import akka.dispatch.Envelope;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
@@ -15,9 +17,14 @@ import scala.Option;
  * The mailbox of shard coordinators, {@code tidemark.entities.coordinator-mailbox}. It drops the
  * registration of a region whose node is not ready, and the region retries. So no allocation
  * strategy can move shards to a node where entities would wait for a lease.
+ *
+ * <p>It also ends the half second that a new coordinator waits for news of dead regions. Their node
+ * has left the cluster by then, which the coordinator sees immediately.
  */
 public final class CoordinatorMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedDequeBasedMailbox.MessageQueue> {
+
+  private static final Object INITIALIZED = ShardCoordinator$Internal$StateInitialized$.MODULE$;
 
   /** Made by Akka, of the mailbox's settings. */
   public CoordinatorMailbox(ActorSystem.Settings settings, Config config) {}
@@ -26,11 +33,20 @@ public final class CoordinatorMailbox
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
     EntityGate gate = EntityGate.of(system.get());
     return new UnboundedDequeBasedMailbox.MessageQueue() {
+      private volatile boolean initialized;
+
       @Override
       public void enqueue(ActorRef receiver, Envelope envelope) {
-        if (!(envelope.message() instanceof ShardCoordinator$Internal$Register register)
-            || gate.isReady(register.shardRegion().path().address())) {
-          super.enqueue(receiver, envelope);
+        Object message = envelope.message();
+        if (message == INITIALIZED && initialized
+            || message instanceof ShardCoordinator$Internal$Register register
+                && !gate.isReady(register.shardRegion().path().address())) {
+          return;
+        }
+        super.enqueue(receiver, envelope);
+        if (message instanceof Replicator.GetSuccess<?>) {
+          initialized = true;
+          super.enqueue(receiver, Envelope.apply(INITIALIZED, receiver, system.get()));
         }
       }
     };

@@ -40,6 +40,9 @@ import scala.Option;
 final class FailoverActor extends AbstractActorWithTimers {
   private static final Duration TICK = Duration.ofMillis(50);
 
+  /** For the intervals of heartbeats and gossip, and for pauses. */
+  private static final Duration STABLE_MARGIN = Duration.ofSeconds(7);
+
   private record Started(Tidemark tidemark) {}
 
   private record MetadataChanged(MetadataImage metadata) {}
@@ -55,6 +58,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final EntityGate gate = EntityGate.of(getContext().getSystem());
   private final long origin = System.nanoTime();
   private final FailoverCore core;
+  private final KeepMajority fallback;
   private final FailoverTimes times;
   private Tidemark tidemark;
 
@@ -63,9 +67,23 @@ final class FailoverActor extends AbstractActorWithTimers {
     UniqueAddress self = cluster.selfUniqueAddress();
     long session = settings.controller().sessionTimeout().toNanos();
     this.times = new FailoverTimes(session);
+    Duration pause =
+        getContext()
+            .getSystem()
+            .settings()
+            .config()
+            .getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
+    this.fallback =
+        new KeepMajority(
+            hostPort(self.address()), settings.voters(), pause.plus(STABLE_MARGIN).toNanos());
     this.core =
         new FailoverCore(
-            settings.brokerId(), self.longUid(), hostPort(self.address()), session, now());
+            settings.brokerId(),
+            self.longUid(),
+            hostPort(self.address()),
+            session,
+            fallback,
+            now());
   }
 
   /** Not on this thread: Tidemark waits for Akka Cluster, which waits for this actor. */
@@ -154,7 +172,9 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void timePassed() {
     List<FailoverCore.Member> others = others();
+    fallback.suspected(!cluster.readView().reachability().isReachable(cluster.selfUniqueAddress()));
     perform(core.timePassed(others, now()));
+    openGate();
     gate.othersAreReady(core.ready(others));
     times.takeComplete().forEach(it -> FailoverReports.report(it, tidemark.failovers()));
   }
@@ -172,7 +192,6 @@ final class FailoverActor extends AbstractActorWithTimers {
     if (answer.response() instanceof ControllerResponse.SessionConfirmed) {
       times.confirmed(controllerId(), now());
     }
-    openGate();
     timePassed();
   }
 
@@ -196,13 +215,14 @@ final class FailoverActor extends AbstractActorWithTimers {
     Set<Member> unreachable = state.getUnreachable();
     List<FailoverCore.Member> others = new ArrayList<>();
     for (Member member : state.getMembers()) {
-      if (!member.uniqueAddress().equals(cluster.selfUniqueAddress())
-          && member.status() != MemberStatus.down()) {
+      if (!member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
         others.add(
             new FailoverCore.Member(
                 hostPort(member.address()),
                 member.uniqueAddress().longUid(),
-                !unreachable.contains(member)));
+                !unreachable.contains(member) && member.status() != MemberStatus.down(),
+                member.upNumber() != Integer.MAX_VALUE,
+                member.upNumber() < cluster.selfMember().upNumber()));
       }
     }
     return others;

@@ -23,6 +23,7 @@ import java.util.UUID;
  *
  * <p>Invariant: a member is removed only when its session lease is over for ever, or when it never
  * had one. So its entities, which work under that lease, have stopped before others start them.
+ * Without a quorum, {@link KeepMajority} decides instead.
  */
 final class FailoverCore {
   /** A member that the quorum counts as alive may be unreachable for so long. */
@@ -38,14 +39,17 @@ final class FailoverCore {
    *
    * @param address {@code host:port}
    * @param uid of its actor system, the lower half of its broker's incarnation
+   * @param up whether it has finished joining
+   * @param older whether it joined before this node
    */
-  record Member(String address, long uid, boolean reachable) {}
+  record Member(String address, long uid, boolean reachable, boolean up, boolean older) {}
 
   private final int brokerId;
   private final long uid;
   private final String address;
   private final SessionLease lease = new SessionLease();
   private final EndedSessions sessions;
+  private final KeepMajority fallback;
 
   /** Of each actor system, the incarnation that its broker had last. */
   private final Map<Long, UUID> incarnations = new HashMap<>();
@@ -58,6 +62,7 @@ final class FailoverCore {
   private boolean ran;
   private long pausedSince;
   private boolean pauseTold;
+  private String fallbackTold = "";
 
   /**
    * @param uid of this actor system
@@ -65,7 +70,9 @@ final class FailoverCore {
    * @param sessionNanos the session time-out, the same on all nodes
    * @param now a monotonic time in nanoseconds, not negative, as in all methods
    */
-  FailoverCore(int brokerId, long uid, String address, long sessionNanos, long now) {
+  FailoverCore(
+      int brokerId, long uid, String address, long sessionNanos, KeepMajority fallback, long now) {
+    this.fallback = fallback;
     this.brokerId = brokerId;
     this.uid = uid;
     this.address = address;
@@ -100,6 +107,7 @@ final class FailoverCore {
   /** This node has seen that the process of that incarnation has ended. */
   void processEnded(UUID incarnation) {
     sessions.processEnded(incarnation);
+    fallback.processEnded(uidOf(incarnation));
   }
 
   /** The answer to a {@link Confirm}. */
@@ -136,7 +144,9 @@ final class FailoverCore {
 
   /** When this node's entities have to stop, unless that changes; see {@link SessionLease}. */
   long leaseEndsAt() {
-    return lease.endsAt();
+    return lease.isOver() || fallback.blocks()
+        ? -1
+        : Math.max(lease.endsAt(), fallback.runsUntil());
   }
 
   /**
@@ -152,11 +162,20 @@ final class FailoverCore {
     if (registered != null) {
       lease.due(now).ifPresent(id -> out.add(new Confirm(id, registered)));
     }
+    fallback.timePassed(others, it -> isFenced(it, now), lease.isValid(now), now);
+    if (fallback.mustRestart()) {
+      return end("it was cut off from most members for too long");
+    }
     tellPause(now, out);
+    tellFallback(now, out);
     Set<Long> present = new HashSet<>();
     for (Member member : others) {
       present.add(member.uid());
-      judge(member, now, out);
+      if (fallback.removes(member)) {
+        downWithoutQuorum(member, out);
+      } else if (!fallback.protects(member)) {
+        judge(member, now, out);
+      }
     }
     downed.retainAll(present);
     unreachableSince.keySet().retainAll(present);
@@ -164,9 +183,37 @@ final class FailoverCore {
     return out;
   }
 
-  private void judge(Member member, long now, List<FailoverEffect> out) {
+  private boolean isFenced(Member member, long now) {
     UUID incarnation = incarnations.get(member.uid());
-    if (incarnation != null && sessions.isOver(incarnation, now)) {
+    return incarnation != null && sessions.isOver(incarnation, now);
+  }
+
+  private void tellFallback(long now, List<FailoverEffect> out) {
+    String message = "";
+    if (fallback.blocks()) {
+      message =
+          "Entities wait on node %d: most members of the Akka cluster are silent, and may run them. Restore the network. If these members are gone, restart the remaining nodes";
+    } else if (fallback.runsUntil() > now) {
+      message =
+          "Entities continue on node %d without a controller quorum, because it reaches most members. Fail-over is now as slow and as safe as Akka's own. Start the missing voters";
+    }
+    if (!message.isEmpty() && !message.equals(fallbackTold)) {
+      out.add(new Report(true, message.formatted(brokerId)));
+    }
+    fallbackTold = message;
+  }
+
+  private void downWithoutQuorum(Member member, List<FailoverEffect> out) {
+    if (downed.add(member.uid())) {
+      String message =
+          "Node %d removes %s, which is unreachable. There is no controller quorum, so the majority of members decides";
+      out.add(new Report(true, message.formatted(brokerId, member.address())));
+      out.add(new Down(member));
+    }
+  }
+
+  private void judge(Member member, long now, List<FailoverEffect> out) {
+    if (isFenced(member, now)) {
       Broker broker = brokers.get(member.uid());
       boolean silent = broker != null && broker.expired();
       down(member, silent ? "it was silent for its whole session" : "its process has ended", out);

@@ -11,7 +11,7 @@ class CoresTest {
   void the_core_decides_without_akka_clocks_threads_and_chance() {
     noClasses()
         .that()
-        .haveNameMatching(".*\\.Failover(Core|Effect|Times).*")
+        .haveNameMatching(".*\\.(Failover(Core|Effect|Times)|KeepMajority).*")
         .should()
         .dependOnClassesThat()
         .haveNameMatching(

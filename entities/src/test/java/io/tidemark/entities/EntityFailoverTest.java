@@ -24,13 +24,16 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,7 +86,8 @@ class EntityFailoverTest {
       ActorSystem<Void> ready = kit.node(1);
       host(ready);
       ask(ready, "first");
-      ActorSystem<Void> unready = withoutQuorum(ready, dir);
+      ActorSystem<Void> unready =
+          beside(ready, 2, dir, List.of("127.0.0.1:" + FreePorts.find(1).get(0)));
       try {
         host(unready);
         Cluster.get(unready).manager().tell(Join.create(ready.address()));
@@ -99,16 +103,48 @@ class EntityFailoverTest {
     }
   }
 
-  /** A node like the other, whose only voter does not exist. */
-  private static ActorSystem<Void> withoutQuorum(ActorSystem<?> other, Path dir) {
-    List<Integer> ports = FreePorts.find(2);
+  @Test
+  @Tag("long")
+  void the_other_nodes_take_the_entities_of_the_only_voter(@TempDir Path dir) {
+    List<ActorSystem<Void>> others = new ArrayList<>();
+    String quick =
+        "tidemark.controller.session-timeout = 5 s, akka.cluster.failure-detector.acceptable-heartbeat-pause = 3 s";
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings(SETTINGS + quick).start()) {
+      ActorSystem<Void> voter = kit.node(1);
+      host(voter);
+      for (int id : List.of(2, 3)) {
+        ActorSystem<Void> other = beside(voter, id, dir.resolve("node-" + id), kit.addresses());
+        others.add(other);
+        host(other);
+        Tidemark.get(other).joinCluster(other::terminate);
+      }
+      awaitRegions(voter);
+      others.forEach(Counters::awaitUp);
+      askAll(voter);
+      long dead = uidOf(voter);
+      kit.kill(1);
+      askAll(others.get(0)).values().forEach(answer -> assertNotEquals(dead, answer.node()));
+    } finally {
+      others.forEach(ActorSystem::terminate);
+      others.forEach(it -> it.getWhenTerminated().toCompletableFuture().join());
+    }
+  }
+
+  /** A node like the other. */
+  private static ActorSystem<Void> beside(
+      ActorSystem<?> other, int id, Path dir, List<String> voters) {
     Config own =
         ConfigFactory.parseMap(
             Map.of(
-                "akka.remote.artery.canonical.port", ports.get(0),
-                "tidemark.broker.id", 2,
-                "tidemark.storage.directory", dir.toString(),
-                "tidemark.controller.voters", List.of("127.0.0.1:" + ports.get(1))));
+                "akka.remote.artery.canonical.port",
+                FreePorts.find(1).get(0),
+                "tidemark.broker.id",
+                id,
+                "tidemark.storage.directory",
+                dir.toString(),
+                "tidemark.controller.voters",
+                voters));
     return ActorSystem.create(
         Behaviors.empty(), other.name(), own.withFallback(other.settings().config()));
   }

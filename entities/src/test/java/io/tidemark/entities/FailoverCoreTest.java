@@ -23,12 +23,20 @@ import org.junit.jupiter.api.Test;
 class FailoverCoreTest {
   private static final long MS = 1_000_000;
   private static final long SESSION = 2_000 * MS;
-  private static final Member OTHER = new Member("h:2", 2, true);
+  private static final Member OTHER = new Member("h:2", 2, true, true, false);
 
-  private final FailoverCore core = new FailoverCore(1, 1, "h:1", SESSION, 0);
+  private static final Member CUT = new Member("h:3", 3, false, true, false);
+
+  private final KeepMajority fallback = fallback("h:1");
+  private final FailoverCore core = new FailoverCore(1, 1, "h:1", SESSION, fallback, 0);
   private final Map<Integer, Broker> brokers = new TreeMap<>();
   private final List<FailoverEffect> done = new ArrayList<>();
   private long offset;
+
+  /** Node 3 is no voter. */
+  private static KeepMajority fallback(String self) {
+    return new KeepMajority(self, List.of("h:1", "h:2"), 10_000 * MS);
+  }
 
   private static UUID incarnation(long uid) {
     return new UUID(9, uid);
@@ -93,8 +101,8 @@ class FailoverCoreTest {
   @Test
   void only_members_that_can_get_a_lease_are_ready() {
     change(0, broker(2, 2, false, false), broker(3, 3, true, false), broker(4, 4, false, false));
-    Member fenced = new Member("h:3", 3, true);
-    Member restarted = new Member("h:4", 44, true);
+    Member fenced = new Member("h:3", 3, true, true, false);
+    Member restarted = new Member("h:4", 44, true, true, false);
 
     assertEquals(Set.of("h:2"), core.ready(List.of(OTHER, fenced, restarted)));
   }
@@ -138,7 +146,7 @@ class FailoverCoreTest {
   void the_next_start_of_a_node_is_another_member() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     core.processEnded(incarnation(2));
-    Member again = new Member("h:2", 3, true);
+    Member again = new Member("h:2", 3, true, true, false);
     change(10 * MS, broker(2, 3, false, false));
     pass(20 * MS, OTHER, again);
 
@@ -170,16 +178,17 @@ class FailoverCoreTest {
 
   @Test
   void of_two_members_that_do_not_reach_each_other_the_one_with_the_higher_address_goes() {
-    FailoverCore second = new FailoverCore(2, 2, "h:2", SESSION, 0);
+    FailoverCore second = new FailoverCore(2, 2, "h:2", SESSION, fallback("h:2"), 0);
     Broker one = broker(1, 1, false, false);
     Broker two = broker(2, 2, false, false);
     change(0, one, two);
     second.metadataChanged(0, List.of(one, two), 0);
-    Member cut = new Member("h:2", 2, false);
+    Member cut = new Member("h:2", 2, false, true, false);
     List<FailoverEffect> effects = new ArrayList<>();
     for (long now = 0; now <= FailoverCore.UNREACHABLE_NANOS; now += 100 * MS) {
       pass(now, cut);
-      for (FailoverEffect effect : second.timePassed(List.of(new Member("h:1", 1, false)), now)) {
+      for (FailoverEffect effect :
+          second.timePassed(List.of(new Member("h:1", 1, false, true, false)), now)) {
         effects.add(effect);
         if (effect instanceof Confirm confirm) {
           second.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
@@ -195,7 +204,7 @@ class FailoverCoreTest {
   @Test
   void an_unreachable_member_that_never_was_in_service_does_not_stay_for_ever() {
     change(0, broker(1, 1, false, false));
-    Member stranger = new Member("h:7", 7, false);
+    Member stranger = new Member("h:7", 7, false, true, false);
     for (long now = 0; now < FailoverCore.UNREACHABLE_NANOS; now += 100 * MS) {
       pass(now, stranger);
     }
@@ -219,5 +228,105 @@ class FailoverCoreTest {
     pass(3_500 * MS);
     pass(3_600 * MS);
     assertEquals(2, reports("Entities run on node 1"));
+  }
+
+  /** From one second to another, the quorum answers nothing. */
+  private void passAlone(int from, int to, Member... others) {
+    for (int second = from; second <= to; second++) {
+      done.addAll(core.timePassed(List.of(others), second * 1_000 * MS));
+    }
+  }
+
+  private void startThree() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false), broker(3, 3, false, false));
+    pass(0);
+    pass(MS);
+  }
+
+  @Test
+  void without_a_quorum_the_larger_side_continues_and_later_removes_the_rest() {
+    startThree();
+    passAlone(1, 10, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+    passAlone(11, 30, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() > 30_000 * MS);
+    assertEquals(1, reports("as slow and as safe as Akka's own"));
+    assertFalse(isDowned(CUT));
+    passAlone(31, 31, OTHER, CUT);
+    assertTrue(isDowned(CUT));
+    assertFalse(isDowned(OTHER));
+  }
+
+  @Test
+  void without_a_quorum_half_of_the_members_wait() {
+    startThree();
+    passAlone(1, 60, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+    assertFalse(isDowned(CUT));
+  }
+
+  @Test
+  void without_a_quorum_a_node_that_was_suspended_waits_again() {
+    startThree();
+    passAlone(1, 20, OTHER, CUT);
+    passAlone(60, 61, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void a_quorum_on_the_smaller_side_runs_no_entities_and_restarts_when_all_others_have_ended() {
+    startThree();
+    change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
+    pass(20 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < 0);
+    core.processEnded(incarnation(2));
+    pass(60_000 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < 0);
+    assertFalse(isDowned(CUT) || hasEnded());
+    core.processEnded(incarnation(3));
+    pass(61_000 * MS, OTHER, CUT);
+    assertTrue(hasEnded());
+  }
+
+  @Test
+  void a_joining_member_makes_no_majority() {
+    startThree();
+    passAlone(1, 60, CUT, new Member("h:4", 4, true, false, false));
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void a_node_that_another_cannot_reach_does_not_run_without_a_lease() {
+    startThree();
+    fallback.suspected(true);
+    passAlone(1, 60, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void among_voters_nothing_runs_without_a_lease() {
+    startThree();
+    passAlone(1, 60, OTHER);
+    assertTrue(core.leaseEndsAt() < SESSION);
+  }
+
+  @Test
+  void a_quorum_that_returns_gives_a_silent_member_time_to_notice_its_cut() {
+    startThree();
+    passAlone(1, 20, OTHER);
+    change(20_000 * MS, broker(3, 3, true, true));
+    for (long second = 21; second <= 33; second++) {
+      pass(second * 1_000 * MS, OTHER, CUT);
+      assertTrue(second > 30 || !isDowned(CUT));
+    }
+    assertTrue(isDowned(CUT));
+  }
+
+  @Test
+  void a_new_node_leaves_a_silent_member_to_an_older_one() {
+    startThree();
+    change(10 * MS, broker(3, 3, true, true));
+    pass(20 * MS, new Member("h:2", 2, true, true, true), CUT);
+    assertFalse(isDowned(CUT));
   }
 }
