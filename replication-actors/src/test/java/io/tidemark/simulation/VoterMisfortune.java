@@ -73,8 +73,14 @@ final class VoterMisfortune {
     return sim.now - lostVoterHeard > NOTICED;
   }
 
+  /**
+   * Also late in the healing: a member that fetches a snapshot byte by byte never finishes while
+   * its leader makes several new ones a second.
+   */
   boolean snapshotFails() {
-    return snapshotsFailUntil > sim.now;
+    boolean isLate =
+        sim.faults.isHealed() && sim.now - sim.faults.healedAt() > Simulation.PATIENCE / 2;
+    return isLate || snapshotsFailUntil > sim.now;
   }
 
   void failSnapshots(long nanos) {
