@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.Failovers;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.PartitionState;
 import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.status.History;
 import io.tidemark.management.watch.ClusterWatch;
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
  * Metrics of a node for Micrometer: {@code new TidemarkMetrics(node).bindTo(registry)}. Their names
  * begin with {@code tidemark}; {@code docs/metrics.md} lists them.
  *
- * <p>Only the active controller reports the metrics of the cluster, such as offline partitions. All
- * other nodes report 0 for them. So the sum over all nodes is right.
+ * <p>Each node reports the partitions that it leads. The active controller also reports the
+ * brokers, and the partitions without a leader. So the sum over all nodes is right.
  */
 public final class TidemarkMetrics implements MeterBinder {
   private final Tidemark node;
@@ -69,18 +70,38 @@ public final class TidemarkMetrics implements MeterBinder {
   private void bindCluster(MeterRegistry registry) {
     cluster(registry, "brokers", "Registered brokers", ClusterHealth::brokers);
     cluster(registry, "brokers.fenced", "Registered brokers that are down", ClusterHealth::fenced);
-    cluster(registry, "partitions", "Partitions", ClusterHealth::partitions);
-    cluster(registry, "partitions.offline", "Partitions without a leader", ClusterHealth::offline);
-    cluster(
+    partitions(registry, "partitions", "Partitions", ClusterHealth::partitions);
+    partitions(
+        registry, "partitions.offline", "Partitions without a leader", ClusterHealth::offline);
+    partitions(
         registry,
         "partitions.under.replicated",
         "Partitions with replicas that are not in sync",
         ClusterHealth::underReplicated);
-    cluster(
+    partitions(
         registry,
         "partitions.under.min.isr",
         "Partitions with too few replicas in sync: they reject writes with acks = all",
         ClusterHealth::underMinIsr);
+  }
+
+  private void partitions(
+      MeterRegistry registry,
+      String name,
+      String description,
+      ToLongFunction<ClusterHealth> value) {
+    gauge(
+        registry,
+        name,
+        description,
+        it ->
+            value.applyAsLong(
+                ClusterHealth.of(
+                    it.broker().image(),
+                    leader ->
+                        leader == PartitionState.NO_LEADER
+                            ? it.isController()
+                            : leader == it.brokerId())));
   }
 
   private void cluster(

@@ -4,6 +4,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.controller.Broker;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
+import java.util.function.IntPredicate;
 
 /**
  * Counts of brokers and partitions in the metadata.
@@ -22,11 +23,21 @@ public record ClusterHealth(
     long underMinIsr) {
 
   public static ClusterHealth of(MetadataImage image) {
+    return of(image, leader -> true);
+  }
+
+  /** Counts only the partitions with these leaders. */
+  public static ClusterHealth of(MetadataImage image, IntPredicate leaders) {
+    long partitions = 0;
     long offline = 0;
     long underReplicated = 0;
     long underMinIsr = 0;
     for (var partition : image.partitions().entrySet()) {
       PartitionState state = partition.getValue();
+      if (!leaders.test(state.leader())) {
+        continue;
+      }
+      partitions++;
       Topic topic = image.topicsById().get(partition.getKey().topicId());
       offline += state.leader() == PartitionState.NO_LEADER ? 1 : 0;
       underReplicated += state.isr().size() < state.replicationFactor() ? 1 : 0;
@@ -35,7 +46,7 @@ public record ClusterHealth(
     return new ClusterHealth(
         image.brokers().size(),
         image.brokers().values().stream().filter(Broker::fenced).count(),
-        image.partitions().size(),
+        partitions,
         offline,
         underReplicated,
         underMinIsr);

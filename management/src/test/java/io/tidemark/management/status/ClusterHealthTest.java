@@ -40,4 +40,12 @@ class ClusterHealthTest {
     assertFalse(ClusterHealth.isInSync(3, image(1, 1, 2)));
     assertTrue(ClusterHealth.isInSync(4, image(1, 1, 2)));
   }
+
+  @Test
+  void a_leader_counts_only_its_own_partitions() {
+    assertEquals(1, ClusterHealth.of(image(1, 1, 2), leader -> leader == 1).underReplicated());
+    assertEquals(
+        new ClusterHealth(0, 0, 0, 0, 0, 0),
+        ClusterHealth.of(image(1, 1, 2), leader -> leader == 2));
+  }
 }
