@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
     name = "attack",
     description = {
       "Writes at a fixed rate while a hostile client attacks the data, liveness, client and Kafka"
-          + " ports of nodes with heaps of 256 MB. It needs --security secret or tls, and Linux.",
+          + " ports of nodes with heaps of 256 MB; with TLS also Artery's. It needs --security secret or tls, and Linux.",
       "The attacker first floods the controller's node. Then calm seconds and seconds of attack"
           + " take turns, and the writers' latencies of both are reported."
     })

@@ -46,11 +46,12 @@ final class BenchCluster {
   private ProcessCluster cluster;
   private int questions;
 
-  private BenchCluster(ClusterOptions options, NodeOptions settings, Progress progress)
+  private BenchCluster(
+      ClusterOptions options, ClusterSecurity.Mode mode, NodeOptions settings, Progress progress)
       throws IOException, GeneralSecurityException {
     this.progress = progress;
     this.dir = Files.createTempDirectory(options.parent(), "tidemark-bench");
-    this.security = new ClusterSecurity(options.security(), dir);
+    this.security = new ClusterSecurity(mode, dir);
     this.nodes =
         new NodeProcesses(
             dir,
@@ -66,16 +67,28 @@ final class BenchCluster {
   static Figures run(
       ClusterOptions options, NodeOptions settings, Progress progress, Benchmark benchmark)
       throws Exception {
-    return run(new BenchCluster(options, settings, progress), progress, benchmark);
+    return run(
+        new BenchCluster(options, options.security(), settings, progress), progress, benchmark);
   }
 
   /** The same with management ports, and so with all metrics. */
   static Figures runWithHttp(
       ClusterOptions options, List<String> settings, Progress progress, Benchmark benchmark)
       throws Exception {
-    BenchCluster bench = new BenchCluster(options, (nodes, id) -> settings, progress);
+    BenchCluster bench =
+        new BenchCluster(options, options.security(), (nodes, id) -> settings, progress);
     bench.nodes.withHttp();
     return run(bench, progress, benchmark);
+  }
+
+  /** The same with TLS, whatever the options say. */
+  static Figures runWithTls(
+      ClusterOptions options, List<String> settings, Progress progress, Benchmark benchmark)
+      throws Exception {
+    return run(
+        new BenchCluster(options, ClusterSecurity.Mode.TLS, (nodes, id) -> settings, progress),
+        progress,
+        benchmark);
   }
 
   private static Figures run(BenchCluster bench, Progress progress, Benchmark benchmark)

@@ -31,7 +31,7 @@ import picocli.CommandLine.Command;
       AttackCommand.class,
       EntitiesFailoverCommand.class,
       CatchUpCommand.class,
-      MetricsCommand.class,
+      CostCommand.class,
       IdleCommand.class
     })
 public final class BenchCommand implements Runnable {
