@@ -18,6 +18,7 @@ import io.tidemark.broker.BrokerNode;
 import io.tidemark.broker.LocalBroker;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
+import io.tidemark.channel.Proxies;
 import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.controller.Broker;
@@ -164,6 +165,7 @@ public final class Tidemark implements Extension {
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
     Address self = unique.address();
     this.address = BrokerAllocation.hostPort(self);
+    Proxies.forArtery(system);
     this.liveness = new Liveness(Connections.get(system), this::peerDied);
     DataChannels.get(system).listen(new PeerRequests(running::find, () -> image));
     this.clientPorts = new ClientPorts(system);

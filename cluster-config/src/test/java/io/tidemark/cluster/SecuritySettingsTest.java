@@ -35,6 +35,7 @@ class SecuritySettingsTest {
         "127.0.0.1 | tidemark.security.users = [\"a:hidden0123456789\"] | secret is empty",
         "127.0.0.1 | tidemark.security.super-users = [alice] | and a name",
         "127.0.0.1 | tidemark.security.quotas.overrides = [{ bytes = 1 }] | bytes-in",
+        "127.0.0.1 | tidemark.ports.artery = 2551 | Artery does not use TLS",
         "127.0.0.1 | tidemark.ports.data = 70000 | 0 to 65535"
       })
   void a_refusal_says_what_to_do_and_shows_no_secret(String host, String settings, String advice) {

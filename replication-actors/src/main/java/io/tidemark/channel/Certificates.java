@@ -65,12 +65,22 @@ final class Certificates {
   }
 
   TlsSession accepting(InetSocketAddress peer) {
-    return new TlsSession(
-        () -> {
-          SSLEngine engine = provider.createServerSSLEngine(peer.getHostString(), peer.getPort());
-          engine.setNeedClientAuth(true);
-          return restricted(engine);
-        });
+    return new TlsSession(() -> restricted(mutual(peer.getHostString(), peer.getPort())));
+  }
+
+  /** With Artery's own versions and ciphers. */
+  TlsSession callingArtery(String host, int port) {
+    return new TlsSession(() -> provider.createClientSSLEngine(host, port));
+  }
+
+  TlsSession acceptingArtery(String host, int port) {
+    return new TlsSession(() -> mutual(host, port));
+  }
+
+  private SSLEngine mutual(String host, int port) {
+    SSLEngine engine = provider.createServerSSLEngine(host, port);
+    engine.setNeedClientAuth(true);
+    return engine;
   }
 
   private static SSLEngine restricted(SSLEngine engine) {

@@ -27,6 +27,9 @@ public final class Connection implements ChannelLoop.Selectable {
   /** After so many reads, the other connections have their turn. */
   private static final int MAX_READS = 4;
 
+  /** Small, because strangers can make us hold one such read for each connection. */
+  private static final int UNFRAMED_BYTES = 32 << 10;
+
   /** Receives the frames, on the loop's thread. An exception closes the connection. */
   interface Handler {
     void received(byte kind, ByteBuffer body);
@@ -41,6 +44,17 @@ public final class Connection implements ChannelLoop.Selectable {
 
     /** Called once a second. */
     default void tick(long now) {}
+  }
+
+  /** Receives the bytes of a foreign protocol, which has none of our frames and pings. */
+  interface Unframed extends Handler {
+    /** The bytes are valid only during the call. */
+    void received(ByteBuffer bytes);
+
+    @Override
+    default void received(byte kind, ByteBuffer body) {
+      throw new IllegalStateException("this connection has no frames");
+    }
   }
 
   private final SocketChannel socket;
@@ -97,6 +111,7 @@ public final class Connection implements ChannelLoop.Selectable {
     closed.thenRun(cancelDeadline);
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
       interest(target == null ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, 0);
       if (target != null && socket.connect(target)) {
         connected();
@@ -208,7 +223,12 @@ public final class Connection implements ChannelLoop.Selectable {
         loop.schedule(wait, () -> interest(SelectionKey.OP_READ, 0));
         break;
       }
-      more = inbox.read(this::receive);
+      if (handler instanceof Unframed unframed) {
+        unframed.received(inbox.readBytes(tls == null ? UNFRAMED_BYTES : Inbox.BUFFER_BYTES));
+        more = false;
+      } else {
+        more = inbox.read(this::receive);
+      }
       progressed();
     }
     if (servingLoop != null && servingLoop != loop) {
@@ -233,7 +253,7 @@ public final class Connection implements ChannelLoop.Selectable {
 
   @Override
   public void tick(long now) {
-    if (servingLoop == null) {
+    if (servingLoop == null || handler instanceof Unframed) {
       return;
     }
     if (now - heardAt > SILENCE_NANOS) {

@@ -28,11 +28,7 @@ public final class Connections implements Extension {
 
     @Override
     public Connections createExtension(ActorSystem<?> system) {
-      try {
-        return new Connections(system);
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot create the selectors for connections", e);
-      }
+      return new Connections(system);
     }
   }
 
@@ -44,6 +40,7 @@ public final class Connections implements Extension {
   public record Target(Port port, InetSocketAddress address, String node) {}
 
   private final RareLog log = new RareLog(LoggerFactory.getLogger(Connections.class));
+  private final ExtendedActorSystem classic;
   private final Config config;
   private final Address self;
   private final Credentials own;
@@ -55,18 +52,26 @@ public final class Connections implements Extension {
     return Id.INSTANCE.apply(system);
   }
 
-  private Connections(ActorSystem<?> system) throws IOException {
-    ExtendedActorSystem classic = (ExtendedActorSystem) Adapter.toClassic(system);
+  private Connections(ActorSystem<?> system) {
+    this.classic = (ExtendedActorSystem) Adapter.toClassic(system);
     this.config = system.settings().config();
     this.self = system.address();
     SecuritySettings settings = SecuritySettings.from(config);
     this.own =
         new Credentials(
             self.toString(), settings, settings.tls() ? new Certificates(classic) : null);
-    this.greeter = new ChannelLoop(classic.threadFactory(), "tidemark-greetings");
-    classic.registerOnTermination(greeter::close);
-    this.data = new ChannelLoop(classic.threadFactory(), "tidemark-data");
-    classic.registerOnTermination(data::close);
+    this.greeter = newLoop("tidemark-greetings");
+    this.data = newLoop("tidemark-data");
+  }
+
+  ChannelLoop newLoop(String name) {
+    try {
+      ChannelLoop loop = new ChannelLoop(classic.threadFactory(), name);
+      classic.registerOnTermination(loop::close);
+      return loop;
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot create a selector for connections", e);
+    }
   }
 
   /**
@@ -76,6 +81,7 @@ public final class Connections implements Extension {
     for (Port port : Port.values()) {
       port.number(config);
     }
+    Proxies.arteryPort(config);
     maximum(config);
   }
 
@@ -84,23 +90,48 @@ public final class Connections implements Extension {
   }
 
   /**
-   * Binds a port. The host is the transport's {@code bind.hostname}, because others may reach the
-   * node at an address that its machine does not have.
+   * Binds a port.
    *
    * @throws IllegalStateException when the port is in use, or the host is not this machine
    */
   public Listener listen(Port port) {
-    String bind = config.getString("akka.remote.artery.bind.hostname");
-    String host = bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
-    InetSocketAddress address = new InetSocketAddress(host, port.number(config));
+    return listen(
+        port.toString(),
+        new InetSocketAddress(host(), port.number(config)),
+        port.setting(),
+        new Listener.Protocol(
+            peer -> certificates() == null ? null : certificates().accepting(peer),
+            (connection, authenticated) ->
+                new ListenerGreeting(connection, own, port, authenticated)));
+  }
+
+  Listener listen(
+      String name, InetSocketAddress address, String setting, Listener.Protocol protocol) {
     try {
-      return new Listener(port, address, greeter, own, maximum(config));
+      return new Listener(name, address, greeter, protocol, maximum(config));
     } catch (IOException e) {
       throw new IllegalStateException(
           "cannot listen on %s:%d: %s; stop what uses it, or set another %s"
-              .formatted(host, address.getPort(), e.getMessage(), port.setting()),
+              .formatted(address.getHostString(), address.getPort(), e.getMessage(), setting),
           e);
     }
+  }
+
+  /**
+   * Where the ports listen. Others may reach the node at an address that its machine does not have.
+   */
+  String host() {
+    String bind =
+        config.getString(
+            Proxies.arteryPort(config) == 0
+                ? "akka.remote.artery.bind.hostname"
+                : "tidemark.ports.bind-hostname");
+    return bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
+  }
+
+  /** Null without TLS. */
+  Certificates certificates() {
+    return own.certificates();
   }
 
   /**

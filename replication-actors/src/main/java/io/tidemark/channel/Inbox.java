@@ -54,12 +54,9 @@ final class Inbox {
    * @throws IllegalArgumentException when a length is out of range
    */
   boolean read(Consumer<ByteBuffer> receiver) throws IOException {
-    ByteBuffer buffer = BUFFER.get().clear();
-    if (socket.read(buffer) < 0) {
-      throw new EOFException("the other side closed the connection");
-    }
-    boolean wasFull = !buffer.hasRemaining();
-    received += buffer.flip().remaining();
+    ByteBuffer buffer = readBytes(BUFFER_BYTES);
+    boolean wasFull = buffer.remaining() == BUFFER_BYTES;
+    received += buffer.remaining();
     while (takeFrame(buffer)) {
       ByteBuffer whole = frame;
       frame = null;
@@ -67,6 +64,15 @@ final class Inbox {
       receiver.accept(whole.flip());
     }
     return wasFull;
+  }
+
+  /** Reads once, without regard to frames. The result is valid until this thread reads again. */
+  ByteBuffer readBytes(int most) throws IOException {
+    ByteBuffer buffer = BUFFER.get().clear().limit(most);
+    if (socket.read(buffer) < 0) {
+      throw new EOFException("the other side closed the connection");
+    }
+    return buffer.flip();
   }
 
   /** Returns whether a frame is whole now. */

@@ -9,7 +9,9 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
 /** One open port. It limits its connections, and passes on only those that have authenticated. */
@@ -19,25 +21,35 @@ public final class Listener implements ChannelLoop.Selectable {
   /** After a failure, which often lasts: no file handles are left. */
   private static final long PAUSE_NANOS = 100_000_000;
 
+  /**
+   * How the connections of a port begin.
+   *
+   * @param tls returns null for none
+   * @param greeting its second argument takes the caller's name, once that is proven
+   */
+  record Protocol(
+      Function<InetSocketAddress, TlsSession> tls,
+      BiFunction<Connection, Consumer<String>, Connection.Handler> greeting) {}
+
   private final RareLog log = new RareLog(LoggerFactory.getLogger(Listener.class));
-  private final Port port;
+  private final String port;
   private final ChannelLoop loop;
-  private final Credentials own;
+  private final Protocol protocol;
   private final ConnectionLimits<Connection> limits;
   private final ServerSocketChannel server;
   private final SelectionKey key;
   private volatile BiConsumer<Connection, String> opened;
 
   Listener(
-      Port port,
+      String port,
       InetSocketAddress address,
       ChannelLoop loop,
-      Credentials own,
+      Protocol protocol,
       ConnectionLimits.Maximum maximum)
       throws IOException {
     this.port = port;
     this.loop = loop;
-    this.own = own;
+    this.protocol = protocol;
     this.limits = new ConnectionLimits<>(maximum);
     this.server = ServerSocketChannel.open();
     try {
@@ -84,7 +96,7 @@ public final class Listener implements ChannelLoop.Selectable {
     Connection connection =
         new Connection(
             socket,
-            own.certificates() == null ? null : own.certificates().accepting(peer),
+            protocol.tls().apply(peer),
             fault ->
                 log.warn(
                     () -> "Connection from %s to the %s port: %s".formatted(peer, port, fault)));
@@ -96,7 +108,7 @@ public final class Listener implements ChannelLoop.Selectable {
           opened.accept(connection, caller);
         };
     connection.join(loop);
-    connection.greet(new ListenerGreeting(connection, own, port, authenticated), null);
+    connection.greet(protocol.greeting().apply(connection, authenticated), null);
     surplus.ifPresent(it -> it.fail("too many connections; see tidemark.security.max-connections"));
   }
 

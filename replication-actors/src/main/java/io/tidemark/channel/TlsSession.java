@@ -93,6 +93,10 @@ final class TlsSession {
       return false;
     }
     if (result.getStatus() == Status.CLOSED) {
+      if (plain.position() > 0) {
+        // These bytes are delivered first. The end of the socket follows.
+        return false;
+      }
       throw new EOFException("the other side ended TLS");
     }
     handshakeBytes += established ? 0 : result.bytesConsumed();

@@ -5,6 +5,7 @@ import io.tidemark.common.Acl;
 import io.tidemark.settings.SettingsReader;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -112,11 +113,17 @@ public record SecuritySettings(
     String host = read.text(path);
     boolean insecure = read.isOn(PATH + "insecure");
     if (tls) {
-      return authorization
-              && read.text(ARTERY + "ssl.ssl-engine-provider").endsWith(".ConfigSSLEngineProvider")
-          ? List.of(
-              "With ConfigSSLEngineProvider, Artery accepts a client's certificate as that of a node, for which no ACL applies. Close the nodes' ports to clients, or use RotatingKeysSSLEngineProvider")
-          : List.of();
+      List<String> warnings = new ArrayList<>();
+      if (authorization
+          && read.text(ARTERY + "ssl.ssl-engine-provider").endsWith(".ConfigSSLEngineProvider")) {
+        warnings.add(
+            "With ConfigSSLEngineProvider, Artery accepts a client's certificate as that of a node, for which no ACL applies. Close the nodes' ports to clients, or use RotatingKeysSSLEngineProvider");
+      }
+      if (!isLoopback(host)) {
+        warnings.add(
+            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include \"tidemark-tls\" to its settings (docs/security.md)");
+      }
+      return warnings;
     } else if (insecure || isLoopback(host)) {
       return List.of();
     } else if (!secret.isEmpty()) {

@@ -6,12 +6,12 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.Adapter;
 import akka.http.javadsl.server.Directives;
 import akka.http.javadsl.server.Route;
-import akka.management.javadsl.AkkaManagement;
 import akka.management.javadsl.ManagementRouteProvider;
 import akka.management.javadsl.ManagementRouteProviderSettings;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.management.TidemarkManagement;
 import io.tidemark.management.TidemarkMetrics;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -39,8 +39,9 @@ public final class ManagementPort implements ManagementRouteProvider {
   }
 
   static void open(ActorSystem<?> system) {
-    var uri = AkkaManagement.get(system.classicSystem()).start().toCompletableFuture().join();
-    System.out.println("Dashboard: " + uri + "/tidemark/");
+    int port = TidemarkManagement.start(system).toCompletableFuture().join();
+    System.out.printf(
+        "Dashboard: http://%s:%d/tidemark/%n", system.address().getHost().orElseThrow(), port);
   }
 
   @Override

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import akka.actor.testkit.typed.javadsl.TestProbe;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.channel.Port;
 import io.tidemark.cli.ForkedJava;
 import io.tidemark.cli.Main;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes with the five lines of docs/security.md. */
+/** Three nodes with the four lines of docs/security.md. */
 @Tag("long")
 class CertificateRotationTest {
   @TempDir private Path dir;
@@ -81,7 +82,7 @@ class CertificateRotationTest {
       nodes.start(restarted);
       cluster.awaitInSync("node back", "orders");
       records.assertAllThere();
-      assertArteryCloses(security.tlsOf(ClusterSecurity.ADMIN), arteryPortOf(cluster, 1));
+      assertArteryCloses(security.tlsOf(ClusterSecurity.ADMIN), nodes.arteryPortOf(1));
     } finally {
       cluster.system().terminate();
       nodes.discard();
@@ -90,24 +91,26 @@ class CertificateRotationTest {
 
   private List<String> options() throws IOException {
     String lines = Files.readString(Path.of("../docs/security.md")).split("```(hocon)?")[1].strip();
-    assertEquals(5, lines.lines().count());
+    assertEquals(4, lines.lines().count());
     String all =
         lines
                 .replace("/etc/shop/tls", dir.resolve("node").toString())
-                .replaceAll(" = \\[\"(.*)\"]", ".0 = $1")
+                .replaceAll(" = \\[\"(.*)\"]", ".0 = \"$1\"")
             + """
 
         akka.remote.artery.ssl.rotating-keys-engine.ssl-context-cache-ttl = 2s
         tidemark.controller.session-timeout = 10s
         tidemark.controller.leader-balance-interval = 1h
         """;
-    return all.lines().map(line -> "-D" + line.replace(" = ", "=")).toList();
+    return ConfigFactory.parseString(all).entrySet().stream()
+        .map(it -> "-D" + it.getKey().replace("\"", "") + "=" + it.getValue().unwrapped())
+        .toList();
   }
 
   private static void awaitSerial(ProcessCluster cluster, SSLContext tls, long serial) {
     List<Integer> ports = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
-      ports.add(arteryPortOf(cluster, id));
+      ports.add(cluster.nodes().arteryPortOf(id));
       for (Port port : Port.values()) {
         ports.add(cluster.nodes().portOf(id, port));
       }
@@ -132,10 +135,6 @@ class CertificateRotationTest {
     } catch (IOException e) {
       return -1;
     }
-  }
-
-  private static int arteryPortOf(ProcessCluster cluster, int id) {
-    return Integer.parseInt(cluster.nodes().addresses().get(id - 1).split(":")[1]);
   }
 
   /** A client that got in there would be above all ACLs. */

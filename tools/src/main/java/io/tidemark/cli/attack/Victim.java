@@ -4,6 +4,7 @@ import io.tidemark.channel.Port;
 import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -30,10 +31,13 @@ public record Victim(
   public static final String FORBIDDEN = "forbidden";
 
   List<Integer> portsOf(int node) {
-    return Stream.concat(
-            Stream.of(Port.values()).map(port -> nodes.portOf(node, port)),
-            Stream.of(nodes.kafkaPortOf(node)))
-        .toList();
+    List<Integer> ports = new ArrayList<>(List.of(nodes.kafkaPortOf(node)));
+    Stream.of(Port.values()).forEach(port -> ports.add(nodes.portOf(node, port)));
+    // Without TLS, Artery has no authentication at all.
+    if (security.mode() == ClusterSecurity.Mode.TLS) {
+      ports.add(nodes.arteryPortOf(node));
+    }
+    return ports;
   }
 
   String addressOf(int node) {

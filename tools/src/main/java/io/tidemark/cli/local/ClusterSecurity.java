@@ -89,9 +89,15 @@ public final class ClusterSecurity {
     return settings;
   }
 
-  /** The same as options of a JVM. */
+  /** The same as options of a JVM. With TLS, a proxy takes Artery's port. */
   public List<String> nodeOptions() {
-    return ofNode().entrySet().stream()
+    Map<String, String> settings = ofNode();
+    if (mode == Mode.TLS) {
+      ConfigFactory.parseResources("tidemark-tls.conf")
+          .entrySet()
+          .forEach(it -> settings.put(it.getKey(), it.getValue().unwrapped().toString()));
+    }
+    return settings.entrySet().stream()
         .map(it -> "-D" + it.getKey() + "=" + it.getValue())
         .toList();
   }

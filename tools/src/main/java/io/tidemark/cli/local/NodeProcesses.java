@@ -56,6 +56,10 @@ public final class NodeProcesses implements AutoCloseable {
     this.addresses = ports.stream().limit(count).map(port -> "127.0.0.1:" + port).toList();
   }
 
+  public int arteryPortOf(int id) {
+    return ports.get(id - 1);
+  }
+
   /** One of a node's ports beside its actor system's. */
   public int portOf(int id, Port port) {
     return ports.get(count() * (1 + port.ordinal()) + id - 1);
@@ -108,7 +112,7 @@ public final class NodeProcesses implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("node " + id + " is not started: all were ended");
     }
-    String address = addresses.get(id - 1);
+
     Path home = Files.createDirectories(homeOf(id));
     List<String> command = new ArrayList<>(launch.java());
     for (Port port : Port.values()) {
@@ -125,7 +129,7 @@ public final class NodeProcesses implements AutoCloseable {
             "--dir",
             dataOf(id).toString(),
             "--port",
-            address.substring(address.indexOf(':') + 1),
+            String.valueOf(arteryPortOf(id)),
             "--rack",
             "rack-" + id,
             "--parent",

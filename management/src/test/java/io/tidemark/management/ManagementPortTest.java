@@ -1,0 +1,47 @@
+package io.tidemark.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ManagementPortTest {
+  @Test
+  void idle_connections_are_closed_and_lock_out_no_health_check() throws Exception {
+    List<Socket> idle = new ArrayList<>();
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings("akka.management.http.port = 0").start()) {
+      int port = TidemarkManagement.start(kit.node(1)).toCompletableFuture().join();
+      // More than Akka HTTP accepts.
+      for (int i = 0; i < 1_100; i++) {
+        Socket socket = connect(port);
+        idle.add(socket);
+        socket.getOutputStream().write("GET /alive HTTP/1.1\r\n\r\n".getBytes(UTF_8), 0, i % 20);
+      }
+      try (Socket probe = connect(port)) {
+        probe
+            .getOutputStream()
+            .write("GET /alive HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n".getBytes(UTF_8));
+        String answer = new String(probe.getInputStream().readAllBytes(), UTF_8);
+        assertTrue(answer.startsWith("HTTP/1.1 200"), answer);
+      }
+      assertEquals(-1, idle.get(idle.size() - 1).getInputStream().read());
+    } finally {
+      for (Socket socket : idle) {
+        socket.close();
+      }
+    }
+  }
+
+  private static Socket connect(int port) throws IOException {
+    Socket socket = new Socket("127.0.0.1", port);
+    socket.setSoTimeout(30_000);
+    return socket;
+  }
+}
