@@ -57,12 +57,15 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private record Tick() implements Command {}
 
+  private record Rested() implements Command {}
+
   /** A batch has waited for the full linger time. Dead letters of this message are not logged. */
   private record Lingered() implements Command, DeadLetterSuppression {}
 
   /** Interval of ticks while records are unacknowledged; the core decides what is due. */
   private static final Duration TICK = Duration.ofMillis(10);
 
+  private static final Duration REST = Duration.ofSeconds(1);
   private static final long FIND_AGAIN_NANOS = 200_000_000;
   private static final long ID_PATIENCE_NANOS = 1_000_000_000;
 
@@ -156,6 +159,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         .onMessage(TakeSends.class, this::onTakeSends)
         .onMessage(Produced.class, this::onProduced)
         .onMessage(Tick.class, this::onTick)
+        .onMessage(Rested.class, this::onRested)
         .onMessage(Lingered.class, this::onLingered)
         .onMessage(Described.class, this::onDescribed)
         .onMessage(IdAnswered.class, this::onIdAnswered)
@@ -237,7 +241,16 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (idAskedAt >= 0 && now - idAskedAt >= ID_PATIENCE_NANOS) {
       askProducerId();
     }
-    return perform(core.timePassed(now));
+    performAll(core.timePassed(now));
+    if (core.isIdle() && !timers.isTimerActive(new Rested())) {
+      timers.startSingleTimer(new Rested(), REST);
+    }
+    return goOn();
+  }
+
+  private Behavior<Command> onRested(Rested rested) {
+    core.releaseBuffers();
+    return this;
   }
 
   private Behavior<Command> onLingered(Lingered lingered) {

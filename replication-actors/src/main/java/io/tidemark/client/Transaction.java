@@ -22,7 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * Collects the records and offsets of one transaction; see {@link Producer#transact}. Thread-safe.
  */
 public final class Transaction<K, V> {
-  private record Held(Producer.Topic topic, OutgoingRecord record) {}
+  /** Consecutive records of one topic. */
+  private record Held(Producer.Topic topic, List<OutgoingRecord> records) {}
 
   private final Producer<K, V> producer;
   private final Set<Producer.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -104,7 +105,10 @@ public final class Transaction<K, V> {
   synchronized void add(Producer.Topic topic, OutgoingRecord record) {
     requireOpen();
     if (held != null) {
-      held.add(new Held(topic, record));
+      if (held.isEmpty() || held.get(held.size() - 1).topic() != topic) {
+        held.add(new Held(topic, new ArrayList<>()));
+      }
+      held.get(held.size() - 1).records().add(record);
     } else {
       pass(topic, record);
     }
@@ -141,7 +145,7 @@ public final class Transaction<K, V> {
       List<Held> waiting = held;
       identity = begun;
       held = null;
-      waiting.forEach(each -> pass(each.topic(), each.record()));
+      waiting.forEach(each -> each.records().forEach(record -> pass(each.topic(), record)));
     }
     return closed.thenCompose(
         done ->

@@ -117,11 +117,11 @@ final class PartitionQueue {
   /**
    * Returns the size up to which a batch is filled. It is larger while the maximum number of
    * batches is in flight: new batches must wait anyway, and fewer large batches cost all nodes
-   * less.
+   * less. In a transaction, records wait for the commit anyway.
    */
   private int gatheredBytes() {
     int usual = settings.batchBytes();
-    return inFlight.size() < maxInFlight
+    return transaction == null && inFlight.size() < maxInFlight
         ? usual
         : Math.max(usual, Math.min(CROWDED * usual, MAX_GATHERED_BYTES));
   }
@@ -199,7 +199,8 @@ final class PartitionQueue {
         batch.builder.producer(
             producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
       }
-      lastBytes = batch.builder.estimatedBytes();
+      // A flush cuts a batch short, which says little about the next one.
+      lastBytes = Math.max(batch.builder.estimatedBytes(), flushing ? lastBytes * 7 / 8 : 0);
       lastCount = batch.count();
       batch.bytes =
           transaction == null ? batch.builder.build(0, -1) : batch.builder.buildTransactional();
@@ -241,7 +242,7 @@ final class PartitionQueue {
   }
 
   private boolean isDue(OutgoingBatch batch, boolean flushing, long now) {
-    boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= settings.batchBytes();
+    boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= gatheredBytes();
     boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
     // make all of them faster.

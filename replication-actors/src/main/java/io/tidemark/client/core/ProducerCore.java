@@ -256,10 +256,14 @@ public final class ProducerCore {
     }
     pumpAll(now, out);
     flushes.settle(out);
+    return out;
+  }
+
+  /** Call it after some idle time. Between two transactions, the buffers are still needed. */
+  public void releaseBuffers() {
     if (isIdle()) {
       pool.clear();
     }
-    return out;
   }
 
   private List<OutgoingBatch> unsettled() {

@@ -34,9 +34,7 @@ final class CostCommand implements Callable<Integer> {
   private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final List<String> SETTINGS =
-      List.of(
-          "-Dtidemark.topic-defaults.retention-bytes=" + (16 << 20),
-          "-Dtidemark.replication.retention-check-interval=1s");
+      List.of("-Dtidemark.topic-defaults.retention-bytes=" + (16 << 20));
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
@@ -134,17 +132,26 @@ final class CostCommand implements Callable<Integer> {
       this.commits = used.equals("transactions");
     }
 
+    /** At first it commits all the time, because Java compiles only code that runs often. */
+    private long commitNanos(int pair) {
+      return !commits ? 0 : isEarly(pair) ? 1 : COMMIT_NANOS;
+    }
+
+    private boolean isEarly(int pair) {
+      return pair < -warmup / 2;
+    }
+
     /**
      * @param pair negative while it warms up
      */
     void turn(int pair) throws Exception {
       Tally tally = new Tally(load.partitions());
-      Room room = load.room(1);
+      Room room =
+          commits && isEarly(pair) ? new Room(64L * load.size(), load.size()) : load.room(1);
       var settings = load.settings(bench.client()).withTransactionalId(commits ? "bench" : "");
       Writer writer =
           new Writer(
-              new Writer.Target(
-                  Producer.create(settings), TOPIC, load.size(), commits ? COMMIT_NANOS : 0),
+              new Writer.Target(Producer.create(settings), TOPIC, load.size(), commitNanos(pair)),
               tally,
               room,
               Pace.asRoomAllows(room),
