@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  */
 public final class Trampoline {
   static final int MAX_TASKS = 32;
-  static final long MAX_NANOS = 500_000;
+  static final long MAX_NANOS = 1_000_000;
 
   private static final ThreadLocal<Trampoline> OF_THREAD = ThreadLocal.withInitial(Trampoline::new);
 

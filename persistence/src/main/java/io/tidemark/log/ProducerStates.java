@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import io.tidemark.record.RecordBatch;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.pcollections.HashTreePMap;
@@ -127,23 +126,26 @@ public final class ProducerStates {
     }
     List<Batch> known = producers.getOrDefault(batch.producerId(), List.of());
     int committed = 0;
-    for (Batch earlier : known) {
-      committed += earlier.lastOffset() < highWatermark ? 1 : 0;
+    while (committed < known.size() && known.get(committed).lastOffset() < highWatermark) {
+      committed++;
     }
     int forgotten = Math.max(0, committed - REMEMBERED);
-    List<Batch> next = new ArrayList<>(known.subList(forgotten, known.size()));
-    next.add(
+    Batch[] next = new Batch[known.size() - forgotten + 1];
+    for (int i = forgotten; i < known.size(); i++) {
+      next[i - forgotten] = known.get(i);
+    }
+    next[next.length - 1] =
         new Batch(
             batch.producerEpoch(),
             batch.baseSequence(),
             batch.lastSequence(),
             baseOffset,
-            baseOffset + batch.lastOffsetDelta()));
+            baseOffset + batch.lastOffsetDelta());
     PMap<Long, List<Batch>> room = producers;
     if (known.isEmpty() && producers.size() >= MAX_PRODUCERS) {
       room = room.minus(longestSilent());
     }
-    return new ProducerStates(room.plus(batch.producerId(), List.copyOf(next)), after);
+    return new ProducerStates(room.plus(batch.producerId(), List.of(next)), after);
   }
 
   public ProducerStates truncateFromEnd(long endOffset) {
