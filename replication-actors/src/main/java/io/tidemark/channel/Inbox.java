@@ -55,7 +55,8 @@ final class Inbox {
    */
   boolean read(Consumer<ByteBuffer> receiver) throws IOException {
     ByteBuffer buffer = readBytes(BUFFER_BYTES);
-    boolean wasFull = buffer.remaining() == BUFFER_BYTES;
+    // TLS never fills the buffer.
+    boolean wasFull = buffer.remaining() >= BUFFER_BYTES * 3 / 4;
     received += buffer.remaining();
     while (takeFrame(buffer)) {
       ByteBuffer whole = frame;
