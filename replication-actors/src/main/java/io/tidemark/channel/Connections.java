@@ -99,10 +99,7 @@ public final class Connections implements Extension {
         port.toString(),
         new InetSocketAddress(host(), port.number(config)),
         port.setting(),
-        new Listener.Protocol(
-            peer -> certificates() == null ? null : certificates().accepting(peer),
-            (connection, authenticated) ->
-                new ListenerGreeting(connection, own, port, authenticated)));
+        ListenerGreeting.protocol(own, port));
   }
 
   Listener listen(

@@ -27,6 +27,12 @@ final class ListenerGreeting implements Connection.Handler {
     this.opened = opened;
   }
 
+  static Listener.Protocol protocol(Credentials own, Port port) {
+    return new Listener.Protocol(
+        peer -> own.certificates() == null ? null : own.certificates().accepting(peer),
+        (connection, authenticated) -> new ListenerGreeting(connection, own, port, authenticated));
+  }
+
   @Override
   public void received(byte kind, ByteBuffer body) {
     if (kind == Frames.HELLO && proof == null) {

@@ -93,10 +93,10 @@ class AuthenticationTest {
     CompletableFuture<String> result = new CompletableFuture<>();
     Listener listener =
         new Listener(
-            port,
+            port.toString(),
             new InetSocketAddress("127.0.0.1", 0),
             loop,
-            to,
+            ListenerGreeting.protocol(to, port),
             new ConnectionLimits.Maximum(9, 9));
     listener.accept(
         (accepted, who) -> {
