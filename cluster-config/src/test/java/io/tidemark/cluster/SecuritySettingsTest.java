@@ -50,8 +50,9 @@ class SecuritySettingsTest {
   @ParameterizedTest
   @CsvSource({
     "tidemark.security.insecure = on, 0",
-    "akka.remote.artery.transport = tls-tcp, 0",
-    "'akka.remote.artery.transport = tls-tcp, tidemark.security.authorization = on', 1"
+    "akka.remote.artery.transport = tls-tcp, 1",
+    "include \"tidemark-tls\", 0",
+    "'akka.remote.artery.transport = tls-tcp, tidemark.security.authorization = on', 2"
   })
   void tls_or_the_setting_insecure_allows_any_address(String settings, int warnings) {
     Config config = node("10.0.0.1", settings);
