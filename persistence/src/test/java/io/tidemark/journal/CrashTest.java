@@ -24,11 +24,13 @@ import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a writing JVM at a random moment, again and again, on one directory. */
+@Tag("long")
 class CrashTest {
   private static final int ROUNDS = Integer.getInteger("tidemark.crash.rounds", 10);
   private static final long SEED = Long.getLong("tidemark.crash.seed", System.nanoTime());
