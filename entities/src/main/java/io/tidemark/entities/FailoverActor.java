@@ -172,9 +172,11 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void timePassed() {
     List<FailoverCore.Member> others = others();
-    fallback.suspected(!cluster.readView().reachability().isReachable(cluster.selfUniqueAddress()));
+    fallback.suspected(
+        cluster.selfMember().status() != MemberStatus.up()
+            || !cluster.readView().reachability().isReachable(cluster.selfUniqueAddress()));
     perform(core.timePassed(others, now()));
-    openGate();
+    gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
     gate.othersAreReady(core.ready(others));
     times.takeComplete().forEach(it -> FailoverReports.report(it, tidemark.failovers()));
   }
@@ -193,12 +195,6 @@ final class FailoverActor extends AbstractActorWithTimers {
       times.confirmed(controllerId(), now());
     }
     timePassed();
-  }
-
-  private void openGate() {
-    if (core.leaseEndsAt() > now()) {
-      gate.openUntil(origin + core.leaseEndsAt());
-    }
   }
 
   /** By a member of another cluster that means nothing. */
@@ -221,7 +217,7 @@ final class FailoverActor extends AbstractActorWithTimers {
                 hostPort(member.address()),
                 member.uniqueAddress().longUid(),
                 !unreachable.contains(member) && member.status() != MemberStatus.down(),
-                member.upNumber() != Integer.MAX_VALUE,
+                member.status() == MemberStatus.up(),
                 member.upNumber() < cluster.selfMember().upNumber()));
       }
     }

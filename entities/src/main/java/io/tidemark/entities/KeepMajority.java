@@ -28,6 +28,7 @@ final class KeepMajority {
   private Set<Long> missing = Set.of();
   private boolean enabled;
   private boolean suspected;
+  private boolean isMajority;
   private boolean runs;
   private boolean outnumbered;
   private boolean overruled;
@@ -50,18 +51,22 @@ final class KeepMajority {
     this.stableNanos = stableNanos;
   }
 
+  /** Once this node is cut off, a refused connection may come from a firewall. */
   void processEnded(long uid) {
-    dead.add(uid);
+    if (!blocks()) {
+      dead.add(uid);
+    }
   }
 
-  /** Whether gossip says that some member cannot reach this node. The others would remove it. */
+  /** Whether some member cannot reach this node, or may not know it yet. */
   void suspected(boolean byAnother) {
     suspected = byAnother;
   }
 
   void timePassed(Collection<Member> others, Predicate<Member> fenced, boolean leased, long now) {
     Set<Long> before = missing;
-    missing = uids(others, fenced.or(it -> !it.reachable()));
+    // One node with broken links can mark many as unreachable. A quorum knows better.
+    missing = uids(others, fenced.or(it -> !leased && !it.reachable()));
     dead.retainAll(uids(others, it -> true));
     enabled =
         !voters.contains(self) || others.stream().anyMatch(it -> !voters.contains(it.address()));
@@ -70,18 +75,19 @@ final class KeepMajority {
     int own = 1 + uids(others, it -> it.up() && !missing.contains(it.uid())).size();
     long silent = missing.stream().filter(it -> !dead.contains(it)).count();
 
+    isMajority = own > missing.size();
     boolean mayRun =
         enabled
             && !leased
             && leasedAt >= 0
             && !suspected
-            && own > missing.size()
+            && isMajority
             && now - seenAt <= PAUSE_NANOS;
     stableSince = mayRun && missing.equals(before) ? stableSince : now;
     runs = mayRun && (runs || now - stableSince >= stableNanos);
 
     outnumberedSince = outnumbered ? outnumberedSince : now;
-    outnumbered = enabled && 2 * silent > own + missing.size();
+    outnumbered = (enabled || leased) && 2 * silent > own + missing.size();
     overruled |= now - outnumberedSince >= 2 * stableNanos;
 
     if (outnumbered || leasedAt >= 0 && now - leasedAt >= stableNanos / 2) {
@@ -113,7 +119,7 @@ final class KeepMajority {
    * cluster.
    */
   boolean mustRestart() {
-    return overruled && dead.containsAll(missing);
+    return overruled && isMajority;
   }
 
   boolean removes(Member member) {
@@ -129,8 +135,7 @@ final class KeepMajority {
    */
   boolean protects(Member member) {
     boolean isNew = seenAt - firstLeasedAt < stableNanos;
-    return enabled
-        && !dead.contains(member.uid())
-        && (blocks() || seenAt < cautiousUntil || isNew && hasOlder);
+    return blocks()
+        || enabled && !dead.contains(member.uid()) && (seenAt < cautiousUntil || isNew && hasOlder);
   }
 }

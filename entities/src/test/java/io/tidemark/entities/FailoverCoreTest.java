@@ -252,7 +252,7 @@ class FailoverCoreTest {
     assertTrue(core.leaseEndsAt() > 30_000 * MS);
     assertEquals(1, reports("as slow and as safe as Akka's own"));
     assertFalse(isDowned(CUT));
-    passAlone(31, 31, OTHER, CUT);
+    passAlone(31, 32, OTHER, CUT);
     assertTrue(isDowned(CUT));
     assertFalse(isDowned(OTHER));
   }
@@ -274,7 +274,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_quorum_on_the_smaller_side_runs_no_entities_and_restarts_when_all_others_have_ended() {
+  void a_quorum_on_the_smaller_side_runs_no_entities_and_restarts_when_the_others_are_back() {
     startThree();
     change(10 * MS, broker(2, 2, true, true), broker(3, 3, true, true));
     pass(20 * MS, OTHER, CUT);
@@ -283,8 +283,7 @@ class FailoverCoreTest {
     pass(60_000 * MS, OTHER, CUT);
     assertTrue(core.leaseEndsAt() < 0);
     assertFalse(isDowned(CUT) || hasEnded());
-    core.processEnded(incarnation(3));
-    pass(61_000 * MS, OTHER, CUT);
+    pass(61_000 * MS, new Member("h:2", 22, true, true, false), CUT);
     assertTrue(hasEnded());
   }
 
@@ -328,5 +327,12 @@ class FailoverCoreTest {
     change(10 * MS, broker(3, 3, true, true));
     pass(20 * MS, new Member("h:2", 2, true, true, true), CUT);
     assertFalse(isDowned(CUT));
+  }
+
+  @Test
+  void members_that_the_quorum_reaches_do_not_outnumber_a_node() {
+    startThree();
+    pass(20 * MS, new Member("h:2", 2, false, true, false), CUT);
+    assertTrue(core.leaseEndsAt() > 0);
   }
 }
