@@ -253,6 +253,9 @@ public final class Connection implements ChannelLoop.Selectable {
 
   @Override
   public void tick(long now) {
+    if (tls != null && tls.hasEnded()) {
+      close("the other side ended TLS");
+    }
     if (servingLoop == null || handler instanceof Unframed) {
       return;
     }

@@ -15,7 +15,8 @@ import java.util.function.Supplier;
  */
 final class ProxyConnection implements Connection.Unframed {
   private static final long MIN_WAIT_NANOS = 1_000_000;
-  private static final long MAX_WAIT_NANOS = 10_000_000_000L;
+  private static final long MAX_WAIT_NANOS = 50_000_000;
+  private static final long MAX_BLOCKED_NANOS = 20_000_000_000L;
 
   /**
    * @param tls returns null for none
@@ -79,11 +80,12 @@ final class ProxyConnection implements Connection.Unframed {
   }
 
   private static final class Backoff {
-    private long nanos;
+    private long blockedNanos;
 
     long waitNanos(boolean isBlocked) {
-      nanos = isBlocked ? Math.max(MIN_WAIT_NANOS, 2 * nanos) : 0;
-      if (nanos > MAX_WAIT_NANOS) {
+      long nanos = isBlocked ? Math.min(MIN_WAIT_NANOS + blockedNanos, MAX_WAIT_NANOS) : 0;
+      blockedNanos = isBlocked ? blockedNanos + nanos : 0;
+      if (blockedNanos > MAX_BLOCKED_NANOS) {
         throw new IllegalArgumentException("one side does not read its data");
       }
       return nanos;

@@ -51,6 +51,11 @@ final class TlsSession {
     advance();
   }
 
+  /** Returns whether the other side has ended TLS. */
+  boolean hasEnded() {
+    return established && engine.isInboundDone();
+  }
+
   boolean isEstablished() {
     return established;
   }
@@ -94,7 +99,7 @@ final class TlsSession {
     }
     if (result.getStatus() == Status.CLOSED) {
       if (plain.position() > 0) {
-        // These bytes are delivered first. The end of the socket follows.
+        // These bytes are delivered first.
         return false;
       }
       throw new EOFException("the other side ended TLS");
