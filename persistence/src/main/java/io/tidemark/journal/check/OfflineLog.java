@@ -111,6 +111,9 @@ final class OfflineLog {
       highest = marks.durable();
       return result(0, null);
     }
+    if (highest < durable && hasGrown()) {
+      durable = highest;
+    }
     if (highest < durable) {
       return result(
           0,
@@ -122,6 +125,15 @@ final class OfflineLog {
                   .formatted(behind)));
     }
     return result(unfinished(), null);
+  }
+
+  /** Returns whether a running node has written the missing entry since it was looked for. */
+  private boolean hasGrown() throws IOException {
+    Segment segment = segments.get(goodSegment);
+    EntryCursor cursor = new EntryCursor(segment, badAt, segment.allocated());
+    return cursor.advance()
+        && cursor.previousSequenceNr() == badSequenceNr - 1
+        && cursor.sequenceNr() >= badSequenceNr;
   }
 
   private LogCheck result(long unfinished, Damage damage) {

@@ -25,9 +25,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
@@ -385,5 +387,22 @@ class OfflineStorageTest {
     }
     held.close();
     assertEquals(3_000, look(directory, "a").check().highest());
+  }
+
+  @Test
+  void entries_that_are_written_behind_the_reader_are_no_damage() throws Exception {
+    AtomicLong written = new AtomicLong(1);
+    fixture.commit("a", 1, "first");
+    LogCheck found =
+        OfflineStorage.open(directory)
+            .check(
+                "a",
+                (entry, file, position) -> {
+                  while (written.get() < 4) {
+                    fixture.commit("a", written.incrementAndGet(), "later");
+                  }
+                },
+                bytes -> {});
+    assertEquals(Optional.empty(), found.damage());
   }
 }
