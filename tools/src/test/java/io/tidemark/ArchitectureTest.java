@@ -239,7 +239,7 @@ class ArchitectureTest {
                   "journal.metrics",
                   "metrics")),
           // Sharded entities as an application has them.
-          Map.entry("cli.accounts", Set.of()),
+          Map.entry("cli.accounts", Set.of("cluster")),
           Map.entry(
               "cli.local", Set.of("channel", "cluster", "client", "wire", "protocol", "record")));
 
