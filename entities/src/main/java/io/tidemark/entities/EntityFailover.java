@@ -12,8 +12,8 @@ import scala.concurrent.duration.FiniteDuration;
  * that the quorum has fenced, at once, and ends its own actor system when that was fenced. It also
  * makes the actor system a node of Tidemark.
  *
- * <p>Switched on by {@code include "entity-failover"} in {@code application.conf}, which brings the
- * other settings that it needs. See docs/failover.md.
+ * <p>Switched on by {@code include classpath("entity-failover.conf")} in {@code application.conf},
+ * which brings the other settings that it needs. See docs/failover.md.
  */
 public final class EntityFailover extends DowningProvider {
 

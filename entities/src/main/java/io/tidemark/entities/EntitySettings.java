@@ -21,7 +21,7 @@ final class EntitySettings {
     if (!(entities instanceof Map<?, ?> deployment) || !MAILBOX.equals(deployment.get("mailbox"))) {
       throw new IllegalArgumentException(
           "akka.cluster.downing-provider-class is EntityFailover, but entities do not have the"
-              + " mailbox %s: they could run on two nodes. Put 'include \"entity-failover\"' into"
+              + " mailbox %s: they could run on two nodes. Put 'include classpath(\"entity-failover.conf\")' into"
                   .formatted(MAILBOX)
               + " application.conf instead");
     }

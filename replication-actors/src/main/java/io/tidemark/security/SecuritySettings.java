@@ -121,7 +121,7 @@ public record SecuritySettings(
       }
       if (!isLoopback(host)) {
         warnings.add(
-            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include \"tidemark-tls\" to its settings (docs/security.md)");
+            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include classpath(\"tidemark-tls.conf\") to its settings (docs/security.md)");
       }
       return warnings;
     } else if (insecure || isLoopback(host)) {

@@ -102,7 +102,10 @@ class CertificateRotationTest {
         tidemark.controller.session-timeout = 10s
         tidemark.controller.leader-balance-interval = 1h
         """;
-    return ConfigFactory.parseString(all).entrySet().stream()
+    // From a file, where a plain include would silently find nothing.
+    return ConfigFactory.parseFile(Files.writeString(dir.resolve("node.conf"), all).toFile())
+        .entrySet()
+        .stream()
         .map(it -> "-D" + it.getKey().replace("\"", "") + "=" + it.getValue().unwrapped())
         .toList();
   }
