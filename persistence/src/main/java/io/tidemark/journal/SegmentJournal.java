@@ -1,5 +1,6 @@
 package io.tidemark.journal;
 
+import akka.actor.ActorCell;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
 import akka.persistence.JournalProtocol.WriteMessages;
@@ -44,6 +45,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
    */
   static final String OF_LOGS = "tidemark.log-journal.";
 
+  /** With more waiting requests, the writers get groups that are worth waking them. */
+  private static final int BACKLOG = 64;
+
   private final Storage storage;
   private final EventCodec codec;
   private final JournalWriters writers;
@@ -55,6 +59,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
    * of a full disk.
    */
   private final boolean ownLogs;
+
+  private int waiting;
+  private int writesUntilCount;
 
   /** Akka calls this; {@code path} is the path of this instance's configuration. */
   public SegmentJournal(Config config, String path) {
@@ -131,7 +138,8 @@ public final class SegmentJournal extends AsyncWriteJournal {
     JournalWriter writer = writers.of(entries.get(0).persistenceId());
     boolean done;
     try {
-      done = writer.commitNow(entries, () -> request.succeeded(results));
+      done =
+          (ownLogs || !hasBacklog()) && writer.commitNow(entries, () -> request.succeeded(results));
     } catch (IOException | RuntimeException | Error e) {
       request.failed(e);
       return;
@@ -148,6 +156,15 @@ public final class SegmentJournal extends AsyncWriteJournal {
                 }
               });
     }
+  }
+
+  /** Counts rarely, because counting walks through the mailbox. */
+  private boolean hasBacklog() {
+    if (--writesUntilCount < 0) {
+      waiting = ((ActorCell) context()).numberOfMessages();
+      writesUntilCount = 4 * Math.max(BACKLOG, waiting);
+    }
+    return waiting > BACKLOG;
   }
 
   @Override

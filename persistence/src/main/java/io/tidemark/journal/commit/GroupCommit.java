@@ -174,7 +174,8 @@ public final class GroupCommit {
     try {
       for (AtomicEntries entries : task.entries()) {
         SegmentLog log = logs.log(entries.persistenceId());
-        Placed placed = log.append(entries, policy == FlushPolicy.EACH_COMMIT);
+        Placed placed =
+            log.append(entries, policy == FlushPolicy.EACH_COMMIT || entries.size() <= SMALL);
         Written written = group.computeIfAbsent(log, it -> new Written());
         written.lastSequenceNr = entries.lastSequenceNr();
         if (placed != null) {
