@@ -74,6 +74,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final TimerScheduler<Command> timers;
   private final PreciseTimer<Command> lingering;
   private final ProducerCore core;
+  private final TopicSearch search;
   private final ReplicaRefs replicas;
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ControllerAnswered> ids;
@@ -116,6 +117,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     super(context);
     ClusterNodes nodes = setup.nodes();
     this.topic = topic;
+    this.search = new TopicSearch(List.of(topic));
     this.nodes = nodes;
     this.timers = timers;
     this.lingering = new PreciseTimer<>(context.getSelf(), new Lingered());
@@ -206,6 +208,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       return perform(core.denied(found.error(), TopicFailure.NOT_AUTHORIZED));
     }
     replicas.described(found);
+    search.described(topic, found.topicId() != null, now());
     topicId = found.topicId() == null ? topicId : found.topicId();
     int maxBatchBytes = Math.min(found.maxBatchBytes(), ownMaxBatchBytes);
     return perform(core.topicDescribed(found.topicId(), maxBatchBytes, found.partitions(), now()));
@@ -237,6 +240,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (now >= findAgainAt) {
       findAgainAt = now + FIND_AGAIN_NANOS;
       replicas.findWaiting();
+      search.complaints(now).forEach(it -> getContext().getLog().warn("Records wait for {}", it));
     }
     if (idAskedAt >= 0 && now - idAskedAt >= ID_PATIENCE_NANOS) {
       askProducerId();

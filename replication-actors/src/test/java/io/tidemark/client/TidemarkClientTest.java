@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
@@ -84,6 +86,22 @@ class TidemarkClientTest {
     for (String part : parts) {
       assertTrue(failure.getMessage().contains(part), failure.getMessage());
     }
+  }
+
+  @Test
+  void a_producer_warns_of_a_missing_topic() {
+    var producer =
+        Producer.create(
+            ProducerSettings.create(client, Serializer.string(), Serializer.string())
+                .withDeliveryTimeout(Duration.ofSeconds(6)));
+    LoggingTestKit.warn("topic 'missing': this topic does not exist")
+        .expect(
+            client.system(),
+            () ->
+                failureOf(
+                    ProducerFailure.class,
+                    producer.send(new ProducerRecord<>("missing", "key", "value"))));
+    producer.close();
   }
 
   @Test
