@@ -37,8 +37,9 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- For tests, which last seconds: the second compiler would take more time than it saves. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+    <!-- For tests, which last seconds: the second compiler would take more time than it saves.
+         The other options speed up each JVM's start; only Linux knows the last one. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</argLine>
     <!-- Test classes that run at a time, each in a JVM of its own. -->
     <forkCount>3</forkCount>
     <!-- Tests with many processes; see the profiles. -->

@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class ManagementPortTest {
   @Test
   void idle_connections_are_closed_and_lock_out_no_health_check() throws Exception {
