@@ -49,7 +49,7 @@ final class EntityGate implements Extension {
     return closesAt - System.nanoTime() > 0 && !ended;
   }
 
-  /** Whether the actor may handle a message now; if not, it is woken when it may. */
+  /** Returns whether the actor may handle a message now; if not, it is woken when it may. */
   boolean admits(ActorRef actor) {
     if (isOpen()) {
       return true;
@@ -72,7 +72,7 @@ final class EntityGate implements Extension {
     }
   }
 
-  /** Whether entities can run on that node, which may be this one. */
+  /** Returns whether entities can run on that node, which may be this one. */
   boolean isReady(Address node) {
     return node.hasLocalScope() ? isOpen() : readyOthers.contains(hostPort(node));
   }

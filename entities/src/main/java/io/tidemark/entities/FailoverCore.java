@@ -21,7 +21,7 @@ import java.util.UUID;
  * Decides which members of the Akka cluster may run entities, by what the controller quorum has
  * committed. A pure core.
  *
- * <p>Invariant: a member is removed only when its session lease is over for ever, or when it never
+ * <p>Invariant: a member is removed only when its session lease is over forever, or when it never
  * had one. So its entities, which work under that lease, have stopped before others start them.
  * Without a quorum, {@link KeepMajority} decides instead.
  */

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
  * core; times are monotonic nanoseconds.
  *
  * <p>The larger side continues after one stable period, and removes the others after three. The
- * smaller side stops at once, and for good after two. The rule is off while all members are voters,
- * because the larger side then has the quorum.
+ * smaller side stops immediately, and for good after two. The rule is off while all members are
+ * voters, because the larger side then has the quorum.
  */
 final class KeepMajority {
   /** After a longer pause of this process, what it knows about the others is too old. */
@@ -58,7 +58,7 @@ final class KeepMajority {
     }
   }
 
-  /** Whether some member cannot reach this node, or may not know it yet. */
+  /** Sets whether some member cannot reach this node, or may not know it yet. */
   void suspected(boolean byAnother) {
     suspected = byAnother;
   }
@@ -109,14 +109,14 @@ final class KeepMajority {
     return runs ? seenAt + PAUSE_NANOS : -1;
   }
 
-  /** Whether entities must wait even with a lease, because the other side may take them. */
+  /** Returns whether entities must wait even with a lease, because the other side may take them. */
   boolean blocks() {
     return outnumbered || overruled;
   }
 
   /**
-   * Whether this node's entities may have moved, and it can restart without forming a second
-   * cluster.
+   * Returns whether this node's entities may have moved, and it can restart without forming a
+   * second cluster.
    */
   boolean mustRestart() {
     return overruled && isMajority;
@@ -130,8 +130,8 @@ final class KeepMajority {
   }
 
   /**
-   * Whether a fenced member may still run without a lease. A new node cannot know, so it leaves
-   * this to older ones.
+   * Returns whether a fenced member may still run without a lease. A new node cannot know, so it
+   * leaves this to older ones.
    */
   boolean protects(Member member) {
     boolean isNew = seenAt - firstLeasedAt < stableNanos;
