@@ -32,9 +32,14 @@ final class Samples {
         : Stream.empty();
   }
 
+  /** {@link ByteBuffer} is sealed, too, since Java 19. */
+  private static boolean hasKinds(Class<?> type) {
+    return type.isSealed() && type != ByteBuffer.class;
+  }
+
   private int kindsIn(Class<?> record) {
     return Stream.of(record.getRecordComponents())
-        .filter(component -> component.getType().isSealed())
+        .filter(component -> hasKinds(component.getType()))
         .mapToInt(component -> (int) all(component.getType()).count())
         .max()
         .orElse(1);
@@ -47,7 +52,7 @@ final class Samples {
     for (int i = 0; i < components.length; i++) {
       types[i] = components[i].getType();
       values[i] =
-          types[i].isSealed()
+          hasKinds(types[i])
               ? all(types[i]).skip(kind).findFirst().orElseThrow()
               : value(components[i].getGenericType(), i + 1);
     }
