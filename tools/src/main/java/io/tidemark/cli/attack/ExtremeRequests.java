@@ -90,7 +90,9 @@ final class ExtremeRequests {
       return null;
     } else if (type.isEnum()) {
       return oneOf(List.of(type.getEnumConstants()));
-    } else if (type.isSealed()) {
+    } else if (type.isSealed() && type != ByteBuffer.class) {
+      // ByteBuffer is sealed, too, since Java 19.
+
       return make(oneOf(List.of(type.getPermittedSubclasses())));
     }
     return type.isRecord() ? record(type) : scalar(type);
