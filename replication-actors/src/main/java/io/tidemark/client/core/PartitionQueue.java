@@ -245,8 +245,9 @@ final class PartitionQueue {
     boolean isFull = waiting.size() > 1 || batch.builder.estimatedBytes() >= gatheredBytes();
     boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
-    // make all of them faster.
-    return isFull || (hasWaited && inFlight.isEmpty());
+    // make all of them faster. At the end of a transaction no record follows, so waiting gains
+    // nothing.
+    return isFull || (hasWaited && inFlight.isEmpty()) || (flushing && transaction != null);
   }
 
   private void transmit(OutgoingBatch batch, PartitionId id, long now, List<ProducerEffect> out) {

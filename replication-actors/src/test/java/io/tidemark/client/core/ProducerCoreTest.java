@@ -17,6 +17,7 @@ import io.tidemark.client.core.ProducerEffect.SendBatch;
 import io.tidemark.client.core.ProducerEffect.Succeeded;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Compression;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -418,5 +419,14 @@ class ProducerCoreTest {
     List<SendBatch> sent = patient.sent();
     assertFalse(sent.isEmpty());
     assertTrue(sent.stream().allMatch(batch -> batchOf(batch).sizeInBytes() <= 1_000));
+  }
+
+  @Test
+  void the_last_batch_of_a_transaction_does_not_wait_for_the_one_in_flight() {
+    ProducerFixture lazy = ProducerFixture.ready(ProducerFixture.lingering(0));
+    lazy.core.begin(new TransactionalProducer("id", 5, (short) 0, false));
+    lazy.sendEach(3);
+    lazy.effects.addAll(lazy.core.flush(1, lazy.now));
+    assertEquals(List.of(0, 1), sequences(lazy.sent()));
   }
 }
