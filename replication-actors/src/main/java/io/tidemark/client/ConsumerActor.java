@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import akka.Done;
+import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -9,6 +10,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import akka.stream.AbruptStageTerminationException;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.QueueOfferResult;
 import io.tidemark.common.ErrorCode;
@@ -262,11 +264,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   private Behavior<Command> onStreamEnded(StreamEnded ended) {
     awaitsCommits &= ended.failure() == null;
-    if (ended.failure() != null) {
+    boolean systemEnds =
+        CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
+            && ended.failure() instanceof AbruptStageTerminationException;
+    if (ended.failure() != null && !systemEnds) {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed, and will not restart by itself: {}",
+              "Consumer of {} stopped because its stream failed, and will not restart by itself:"
+                  + " {}",
               setup.subscription().text(),
               ended.failure().toString());
     }
@@ -357,7 +363,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
           new GroupFailure(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
               groupId,
-              "the stream does not accept the partitions that are assigned to it; run every partition source"));
+              "the stream does not accept the partitions that are assigned to it; run every"
+                  + " partition source"));
     }
     return feed;
   }

@@ -1,0 +1,72 @@
+package io.tidemark.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.serialization.Deserializer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
+
+class OrderlyStopTest {
+  @RegisterExtension final TidemarkTestKit tidemark = TidemarkTestKit.threeNodes();
+
+  private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+
+  @BeforeEach
+  void readOnEachNode() {
+    tidemark.createTopic("orders", 3);
+    for (int id = 1; id <= 3; id++) {
+      var settings =
+          ConsumerSettings.create(
+              Tidemark.get(tidemark.node(id)).client(),
+              Deserializer.string(),
+              Deserializer.string());
+      Consumer.plainSource(
+              settings, Subscriptions.assignmentFromEarliest(new TopicPartition("orders", id - 1)))
+          .run(tidemark.node(id));
+    }
+    lines.start();
+    root.addAppender(lines);
+  }
+
+  @AfterEach
+  void nothingHasWarned() {
+    root.detachAppender(lines);
+    synchronized (lines) {
+      assertEquals(
+          List.of(),
+          lines.list.stream().filter(it -> it.getLevel().isGreaterOrEqual(Level.WARN)).toList());
+    }
+  }
+
+  @Test
+  void one_after_the_other() {
+    List.of(1, 2, 3).forEach(tidemark::stop);
+  }
+
+  @Test
+  void all_at_once() {
+    Stream.of(1, 2, 3)
+        .map(
+            id ->
+                CompletableFuture.runAsync(
+                    () -> tidemark.stop(id), work -> new Thread(work).start()))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+}
