@@ -9,6 +9,7 @@ import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.security.RareLog;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,8 @@ final class AuditLog {
 
   private final RareLog denials = new RareLog(LOG);
 
+  private final AtomicReference<String> last = new AtomicReference<>();
+
   static boolean covers(Caller caller, Access access, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
     boolean isForcedAbort = request instanceof WriteMarkerRequest && !caller.principal().isEmpty();
@@ -28,18 +31,33 @@ final class AuditLog {
 
   /**
    * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
+   * Its retries get none.
    */
   void answered(Caller caller, Access access, Request<?> request, ErrorCode error) {
     if (error == ErrorCode.NONE
         || error == ErrorCode.REQUEST_TIMED_OUT
         || error == ErrorCode.NOT_CONTROLLER
         || error == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
-      LOG.info(
+      String line =
           RareLog.oneLine(
               "%s: %s: %s: %s"
                   .formatted(
-                      nameOf(caller), access, error == ErrorCode.NONE ? "done" : error, request)));
+                      nameOf(caller),
+                      access,
+                      error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
+                      textOf(request)));
+      boolean repeats = line.equals(last.getAndSet(line)) && error != ErrorCode.NONE;
+      if (!repeats) {
+        LOG.info(line);
+      }
     }
+  }
+
+  private static Object textOf(Request<?> request) {
+    return request instanceof ControllerRequest.CreateTopic it && it.assignment().isEmpty()
+        ? "%d partitions, replication factor %d, settings %s"
+            .formatted(it.partitions(), it.replicationFactor(), it.configs())
+        : request;
   }
 
   void denied(Caller caller, Access access) {
