@@ -35,11 +35,12 @@ final class ActorTransport implements BrokerTransport {
   public <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
     ActorSelection broker = brokers.at(address);
+    // First, because the broker may start between the two messages.
+    CompletableFuture<Object> absence = absence(broker, address, patience);
     CompletionStage<Object> answer =
         Patterns.askWithReplyTo(
             broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), patience);
-    return CompletableFuture.anyOf(
-        answer.toCompletableFuture(), absence(broker, address, patience));
+    return CompletableFuture.anyOf(answer.toCompletableFuture(), absence);
   }
 
   @Override

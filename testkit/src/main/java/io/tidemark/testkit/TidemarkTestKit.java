@@ -7,6 +7,7 @@ import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.serialization.Deserializer;
@@ -121,7 +122,7 @@ public final class TidemarkTestKit
     nodes = new TestNodes(directory.path(), size, more);
     try {
       nodes.startAll();
-      await(clientOf(nodes.get(1)), null, found -> found.unfenced().size() == size);
+      await(Tidemark.get(nodes.get(1)).client(), null, found -> found.unfenced().size() == size);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -160,13 +161,9 @@ public final class TidemarkTestKit
   /** For producers, consumers and topics; in {@link #system}. */
   public synchronized TidemarkClient client() {
     if (client == null) {
-      client = clientOf(system());
+      client = new TidemarkClient(system(), new ClusterNodes(system(), nodes().addresses()));
     }
     return client;
-  }
-
-  private TidemarkClient clientOf(ActorSystem<?> system) {
-    return new TidemarkClient(system, new ClusterNodes(system, nodes().addresses()));
   }
 
   /**
