@@ -23,7 +23,9 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
 /** The code of docs/consuming.md; {@link DocSnippetsTest} holds the two together. */
@@ -102,6 +104,18 @@ final class ConsumingSnippets {
 
   ConsumerSettings<String, Order> keepingBadRecords(ConsumerSettings<String, Order> settings) {
     return settings.withDeadLetterTopic("orders-dead");
+  }
+
+  static Map<String, Long> counting(
+      ConsumerSettings<String, Order> settings, ActorSystem<?> system) {
+    Map<String, Long> counts = new ConcurrentHashMap<>();
+    TopicPartition[] partitions =
+        IntStream.range(0, 3)
+            .mapToObj(i -> new TopicPartition("orders", i))
+            .toArray(TopicPartition[]::new);
+    Consumer.plainSource(settings, Subscriptions.assignmentFromEarliest(partitions))
+        .runForeach(record -> counts.merge(record.key(), 1L, Long::sum), system);
+    return counts;
   }
 
   ConsumerSettings<String, Order> listening(ConsumerSettings<String, Order> settings) {
