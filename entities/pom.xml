@@ -11,6 +11,11 @@
   <artifactId>tidemark-entities</artifactId>
   <description>Fail-over of Akka's sharded entities and cluster singletons, decided by Tidemark's controller quorum</description>
 
+  <properties>
+    <!-- Another module is built at the same time, and each JVM must load Akka. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

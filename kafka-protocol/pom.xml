@@ -11,6 +11,11 @@
   <artifactId>tidemark-kafka-protocol</artifactId>
   <description>A port for Kafka's clients</description>
 
+  <properties>
+    <!-- Another module is built at the same time, and each JVM must load Akka. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -11,6 +11,11 @@
   <artifactId>tidemark-management</artifactId>
   <description>Metrics, health checks, a dashboard and tracing</description>
 
+  <properties>
+    <!-- Another module is built at the same time, and each JVM must load Akka. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -11,6 +11,11 @@
   <artifactId>tidemark-projection</artifactId>
   <description>Tidemark's partitions as a source of Akka Projections</description>
 
+  <properties>
+    <!-- Another module is built at the same time, and each JVM must load Akka. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -11,6 +11,11 @@
   <artifactId>tidemark-testkit</artifactId>
   <description>Tidemark in the JVM of an application's tests</description>
 
+  <properties>
+    <!-- Another module is built at the same time, and each JVM must load Akka. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -12,6 +12,7 @@
   <description>The command line: node, demo, bench, log, quorum and simulate</description>
 
   <properties>
+    <forkCount>2</forkCount>
     <!-- As Spring Boot 3.5 brings it. -->
     <other.jackson.version>2.19.2</other.jackson.version>
   </properties>

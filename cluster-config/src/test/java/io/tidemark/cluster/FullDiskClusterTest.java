@@ -24,10 +24,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes on a small file system of their own, which is filled to its last byte. */
+@Tag("long")
 class FullDiskClusterTest {
   private static final String TOPIC = "orders";
   private static final int LARGE = 512 << 10;

@@ -14,10 +14,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node comes back without its disk, to a cluster whose metadata log has lost its beginning. */
+@Tag("long")
 class LostDiskClusterTest {
   private static final Map<String, String> MANY_SNAPSHOTS =
       Map.of("tidemark.controller.snapshot-interval", "1 KiB");

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Groups under hostile conditions. {@code -Dtidemark.group.seed} and {@code -Dtidemark.group.runs}
  * choose others.
  */
+@Tag("long")
 class GroupSimulationTest {
   private static final long FIRST_SEED = Long.getLong("tidemark.group.seed", 1);
   private static final int RUNS = Integer.getInteger("tidemark.group.runs", 150);

@@ -22,11 +22,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Far more persistence ids than the process may have open files, all writing at once. */
+@Tag("long")
 class ManyIdsTest {
   private static final Path MEMORY = Path.of("/dev/shm");
 
