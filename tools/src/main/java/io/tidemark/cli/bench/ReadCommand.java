@@ -2,6 +2,9 @@ package io.tidemark.cli.bench;
 
 import static io.tidemark.cli.local.Answers.await;
 
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,24 +45,39 @@ final class ReadCommand implements Callable<Integer> {
       description = "Of values in all partitions together (default: ${DEFAULT-VALUE}).")
   private int backlog = 1_024;
 
+  @Option(
+      names = "--turns",
+      description =
+          "Measures once for each line of standard input, which names the source, and prints a line"
+              + " of JSON.")
+  private boolean turns;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
     load.check(cluster);
     time.check(cluster);
-    cluster.require(
-        source.equals("plain") || source.equals("committable"),
-        "--source " + source + "; allowed: plain, committable");
+    checkSource(source);
     cluster.require("--backlog", backlog, 1, MAX_BACKLOG);
     cluster.requireSpace(
         "--backlog " + backlog, 2.0 * BenchCluster.NODES * records() * (load.size() + 20));
+    return Runs.execute(cluster, parameters(source), List.of(), this::measure);
+  }
+
+  private void checkSource(String name) {
+    cluster.require(
+        name.equals("plain") || name.equals("committable"),
+        "--source " + name + "; allowed: plain, committable");
+  }
+
+  private Map<String, Object> parameters(String name) {
     Map<String, Object> parameters = new LinkedHashMap<>();
-    parameters.put("source", source);
+    parameters.put("source", name);
     parameters.put("backlog", backlog);
     load.addTo(parameters);
     time.addTo(parameters);
     cluster.addTo(parameters);
-    return Runs.execute(cluster, parameters, List.of(), this::measure);
+    return parameters;
   }
 
   private long records() {
@@ -69,20 +87,40 @@ final class ReadCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     Tally written = write(bench);
+    Figures figures = turns ? readInTurns(bench, written) : read(bench, written, source);
+    Kept.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
+    return figures;
+  }
+
+  private Figures readInTurns(BenchCluster bench, Tally written) throws Exception {
+    BufferedReader in =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String name = in.readLine(); name != null; name = in.readLine()) {
+      checkSource(name);
+      Report report =
+          new Report(cluster.name(), parameters(name), List.of(read(bench, written, name)));
+      if (!report.isOk()) {
+        return report.runs().get(0);
+      }
+      System.out.println(report.json());
+    }
+    return new Figures();
+  }
+
+  private Figures read(BenchCluster bench, Tally written, String name) throws Exception {
     Tally read = new Tally(load.partitions());
     Rereader reader =
         new Rereader(
             bench.client(),
             bench.processes().system(),
             new Rereader.Backlog(TOPIC, load.partitions(), written.acknowledged()),
-            source.equals("committable"),
+            name.equals("committable"),
             read);
     Window window = Window.measure(bench, read, time.warmup(), time.seconds());
     reader.stop();
     Figures figures = new Figures();
     window.addThroughput(figures, load.size());
     window.used().addTo(figures, window.records());
-    Kept.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
     return figures.faultIf(read.failed() > 0, "the consumer failed: " + read.firstFailure());
   }
 

@@ -1,22 +1,25 @@
 package io.tidemark.benchmark;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
-/** Measures Tidemark and others in turns, each run with new processes and a new directory. */
+/**
+ * Measures Tidemark and others in turns, by default each run with new processes and a new
+ * directory.
+ */
 @Command(
     name = "cluster",
     mixinStandardHelpOptions = true,
@@ -52,6 +55,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
       names = "--results",
       description = "A file to append a line of JSON for each run to; default: ${DEFAULT-VALUE}")
   private Path results = home().resolve("benchmarks/target/results.jsonl");
+
+  /** By their commands. */
+  private final Map<List<String>, ContestantProcess> running = new HashMap<>();
 
   public static void main(String[] args) {
     System.exit(
@@ -93,9 +99,14 @@ public final class ClusterBenchmark implements Callable<Integer> {
     Files.createDirectories(results.toAbsolutePath().getParent());
     UsedMemory memory = new UsedMemory(home().resolve("benchmarks/target/holes"));
     List<Measurement> measurements = new ArrayList<>();
+    for (int run = 1; plan.turns && run <= runs; run++) {
+      for (String contestant : contestants) {
+        System.out.println("warm-up: " + measure(contestant).toJson());
+      }
+    }
     for (int run = 1; run <= runs; run++) {
       for (String contestant : contestants) {
-        if (reads || plan.workload == Plan.Workload.THROUGHPUT) {
+        if (plan.workload == Plan.Workload.THROUGHPUT) {
           memory.fill();
         }
         System.out.printf(
@@ -114,6 +125,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
             StandardOpenOption.APPEND);
       }
     }
+    for (ContestantProcess each : running.values()) {
+      each.awaitEnd();
+    }
     System.out.println();
     System.out.print(Table.of(measurements));
     return 0;
@@ -122,29 +136,15 @@ public final class ClusterBenchmark implements Callable<Integer> {
   private Measurement measure(String contestant) throws IOException, InterruptedException {
     List<String> command =
         contestant.startsWith(TIDEMARK) ? tidemark(contestant) : peer(contestant);
-    ProcessBuilder builder =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
-    // Java's launcher reads it, in the client and in the nodes that the client starts.
-    builder.environment().put("JDK_JAVA_OPTIONS", jvmOptions);
-    // The others have none either.
-    builder.environment().put("TIDEMARK_CLASS_ARCHIVE", "off");
-    Process process = builder.start();
-    Thread ending = new Thread(() -> end(process));
-    Runtime.getRuntime().addShutdownHook(ending);
-    String json = null;
-    try (BufferedReader out = process.inputReader()) {
-      for (String line = out.readLine(); line != null; line = out.readLine()) {
-        if (line.startsWith("{")) {
-          json = line;
-        }
-      }
+    if (!running.containsKey(command)) {
+      running.put(command, new ContestantProcess(command, jvmOptions));
     }
-    int code = process.waitFor();
-    Runtime.getRuntime().removeShutdownHook(ending);
-    if (code != 0 || json == null) {
-      throw new IllegalStateException(
-          "%s ended with %d and %s: %s"
-              .formatted(contestant, code, json == null ? "without a result" : json, command));
+    if (plan.turns) {
+      running.get(command).beginTurn(sourceOf(contestant));
+    }
+    String json = running.get(command).result();
+    if (!plan.turns) {
+      running.remove(command).awaitEnd();
     }
     // The other contestants count each commit as one record.
     return Measurement.parse(json.replace("commitsPerSecond", "recordsPerSecond"))
@@ -190,21 +190,12 @@ public final class ClusterBenchmark implements Callable<Integer> {
       command.add("--linger=0");
     } else if (plan.workload == Plan.Workload.READ) {
       command.add("--backlog=" + plan.backlog);
-      command.add("--source=" + (contestant.equals(COMMITTABLE) ? "committable" : "plain"));
+      command.add(plan.turns ? "--turns" : "--source=" + sourceOf(contestant));
     }
     return command;
   }
 
-  /** The contestant's client ends its nodes on a signal; what is left after a while is killed. */
-  private static void end(Process process) {
-    List<ProcessHandle> nodes = process.descendants().toList();
-    process.destroy();
-    try {
-      process.waitFor(15, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      // Killed now.
-    }
-    process.destroyForcibly();
-    nodes.forEach(ProcessHandle::destroyForcibly);
+  private static String sourceOf(String contestant) {
+    return contestant.equals(COMMITTABLE) ? "committable" : "plain";
   }
 }

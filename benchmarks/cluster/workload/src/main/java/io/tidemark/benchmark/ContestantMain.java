@@ -30,11 +30,11 @@ public final class ContestantMain implements Callable<Integer> {
     plan.check();
     try (Nodes nodes = new Nodes(plan.directory)) {
       try (Peer peer = starter.start(plan, nodes)) {
-        Measurement measured =
-            plan.workload == Plan.Workload.READ
-                ? BacklogRun.run(contestant, plan, peer, nodes)
-                : Load.run(contestant, plan, peer, nodes);
-        System.out.println(measured.toJson());
+        if (plan.workload == Plan.Workload.READ) {
+          BacklogRun.run(contestant, plan, peer, nodes);
+        } else {
+          System.out.println(Load.run(contestant, plan, peer, nodes).toJson());
+        }
       } catch (Exception e) {
         nodes.showLogs(System.err);
         throw e;

@@ -79,6 +79,13 @@ public final class Plan {
   public int backlog = 1024;
 
   @Option(
+      names = "--turns",
+      description =
+          "For read: all clusters keep running, and take turns. As many runs as count come first,"
+              + " to warm up")
+  public boolean turns;
+
+  @Option(
       names = "--directory",
       description = "Where the nodes write, removed afterwards; default: ${DEFAULT-VALUE}")
   public Path directory =
@@ -98,6 +105,9 @@ public final class Plan {
   }
 
   void check() {
+    if (turns && workload != Workload.READ) {
+      throw new IllegalArgumentException("--turns works only with the workload read");
+    }
     requireWithin("--size", size, 1, 1 << 20);
     requireWithin("--partitions", partitions, 1, 1024);
     requireWithin("--seconds", seconds, 1, 3600);
@@ -123,6 +133,7 @@ public final class Plan {
         "--warmup=" + warmUp,
         "--rate=" + rate,
         "--backlog=" + backlog,
+        "--turns=" + turns,
         "--directory=" + directory);
   }
 }

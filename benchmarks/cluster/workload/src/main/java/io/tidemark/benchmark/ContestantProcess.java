@@ -1,0 +1,57 @@
+package io.tidemark.benchmark;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** A contestant's client. It starts and ends its own nodes. */
+final class ContestantProcess {
+  private final List<String> command;
+  private final Process process;
+  private final Thread ending = new Thread(this::destroy);
+
+  ContestantProcess(List<String> command, String jvmOptions) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+    // Java's launcher reads it, in the client and in the nodes that the client starts.
+    builder.environment().put("JDK_JAVA_OPTIONS", jvmOptions);
+    // The others have none either.
+    builder.environment().put("TIDEMARK_CLASS_ARCHIVE", "off");
+    this.command = command;
+    this.process = builder.start();
+    Runtime.getRuntime().addShutdownHook(ending);
+  }
+
+  void beginTurn(String source) throws IOException {
+    process.outputWriter().append(source).append('\n').flush();
+  }
+
+  /** Waits for its next line of JSON. */
+  String result() throws IOException {
+    for (String line; (line = process.inputReader().readLine()) != null; ) {
+      if (line.startsWith("{")) {
+        return line;
+      }
+    }
+    throw new IllegalStateException("no result from " + command);
+  }
+
+  void awaitEnd() throws IOException, InterruptedException {
+    process.getOutputStream().close();
+    List<String> rest = process.inputReader().lines().toList();
+    int code = process.waitFor();
+    Runtime.getRuntime().removeShutdownHook(ending);
+    if (code != 0) {
+      throw new IllegalStateException("%s ended with %d: %s".formatted(command, code, rest));
+    }
+  }
+
+  /** The client ends its nodes on a signal. What is left after a while is killed. */
+  private void destroy() {
+    List<ProcessHandle> nodes = process.descendants().toList();
+    process.destroy();
+    process.onExit().completeOnTimeout(process, 15, TimeUnit.SECONDS).join();
+    process.destroyForcibly();
+    nodes.forEach(ProcessHandle::destroyForcibly);
+  }
+}
