@@ -268,6 +268,7 @@ class ArchitectureTest {
           Map.entry("record.GrowingBytes", "a stream into memory, for the compressors"),
           Map.entry("record.Compression", "compressors are streams; these end in memory"),
           Map.entry("record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
+          Map.entry("record.FileRegion", "the way from a file to a socket"),
           Map.entry("log.BatchReader", "passes on the IOException of whoever reads the disk"),
           Map.entry("log.EntrySource", "the way to the disk, with its IOException"),
           Map.entry("log.LastStates", "hands the actors' last states to the storage"),

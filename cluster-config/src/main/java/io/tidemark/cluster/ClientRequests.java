@@ -88,7 +88,8 @@ final class ClientRequests implements ClientService {
             Math.max(0, Math.min(fetch.maxBytes(), maxFetchBytes)))
         .after(fetch.lastFetchedEpoch())
         .in(fetch.rack())
-        .with(fetch.isolation());
+        .with(fetch.isolation())
+        .withZeroCopy();
   }
 
   @Override

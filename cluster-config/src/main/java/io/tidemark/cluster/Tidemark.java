@@ -106,6 +106,7 @@ public final class Tidemark implements Extension {
   /** The newest metadata of this node. The shard coordinator reads it when it runs here. */
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
+  /** Null again after the hand-over: the shard region cannot stop while messages wait in it. */
   private volatile ReplicaShards shards;
 
   /** Null while the quorum's leader is not known. */
@@ -192,7 +193,10 @@ public final class Tidemark implements Extension {
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),
             "tidemark-leave",
-            () -> new Departure(system, node, settings.brokerId()).run(this::isLastOfVoters));
+            () ->
+                new Departure(system, node, settings.brokerId())
+                    .run(this::isLastOfVoters)
+                    .whenComplete((done, failure) -> shards = null));
   }
 
   /** Producers, readers and topics. */
@@ -406,13 +410,7 @@ public final class Tidemark implements Extension {
   }
 
   private LogAccess.Place place(String journal) {
-    return new LogAccess.Place(
-        journal,
-        SNAPSHOTS,
-        (persistenceId, from, visitor) ->
-            storage.eventReader().read(persistenceId, from, visitor::entry),
-        cache,
-        storage::diskFull);
+    return new LogAccess.Place(journal, SNAPSHOTS, storage.eventReader(), cache, storage::diskFull);
   }
 
   /**

@@ -102,7 +102,10 @@ final class FetchRequests {
                             .setFirstOffset(it.firstOffset()))
                 .toList())
         .setPreferredReadReplica(fetched.preferredReadReplica())
-        .setRecords(MemoryRecords.readableRecords(fetched.records()));
+        .setRecords(
+            fetched.regions().isEmpty()
+                ? MemoryRecords.readableRecords(fetched.records())
+                : new RegionRecords(fetched.regions(), fetched.sizeInBytes()));
     if (version < LEADER_VERSION) {
       return;
     }

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>Answers come on any thread, but one at a time: each step asks for one thing only.
  */
 final class FetchRound {
-  /** Whatever the client would take: a response is in memory until it is sent. */
+  /** Whatever the client would take: a response may be in memory until it is sent. */
   private static final int MAX_RESPONSE_BYTES =
       (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
 
@@ -152,10 +152,11 @@ final class FetchRound {
             Math.max(1, largest),
             -1,
             request.rackId(),
-            FetchRequests.isolationOf(request.isolationLevel())),
+            FetchRequests.isolationOf(request.isolationLevel()),
+            true),
         fetched -> {
           FetchRequests.put(fetched, version, fetch.response());
-          found += fetched.records().remaining();
+          found += fetched.sizeInBytes();
           hasNews |= isNews(fetch.response());
           then.run();
         });

@@ -1,17 +1,12 @@
 package io.tidemark.kafka;
 
-import io.tidemark.record.ReadBuffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.util.ArrayList;
-import java.util.List;
 import org.apache.kafka.common.network.Send;
 import org.apache.kafka.common.network.TransferableChannel;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.requests.FetchResponse;
 
-/** Writes the answer to a fetch in small parts, and then releases the buffers of its records. */
+/** Writes the answer to a fetch in small parts. */
 final class FetchSend implements Send {
   /**
    * Java first copies all that it is asked to write, even if the socket then takes little of it.
@@ -19,17 +14,9 @@ final class FetchSend implements Send {
   private static final int PART_BYTES = 256 << 10;
 
   private final Send encoded;
-  private final List<ByteBuffer> records = new ArrayList<>();
 
-  FetchSend(Send encoded, FetchResponse response) {
+  FetchSend(Send encoded) {
     this.encoded = encoded;
-    for (var topic : response.data().responses()) {
-      for (var partition : topic.partitions()) {
-        if (partition.records() instanceof MemoryRecords inMemory) {
-          records.add(inMemory.buffer());
-        }
-      }
-    }
   }
 
   @Override
@@ -44,12 +31,7 @@ final class FetchSend implements Send {
 
   @Override
   public long writeTo(TransferableChannel channel) throws IOException {
-    long written = encoded.writeTo(size() > PART_BYTES ? new InParts(channel) : channel);
-    if (completed()) {
-      records.forEach(ReadBuffers::release);
-      records.clear();
-    }
-    return written;
+    return encoded.writeTo(size() > PART_BYTES ? new InParts(channel) : channel);
   }
 
   private record InParts(TransferableChannel socket) implements TransferableChannel {

@@ -187,8 +187,7 @@ final class RequestRouter {
         response -> {
           try {
             Send send = context.buildResponseSend(response);
-            exchange.answer(
-                response instanceof FetchResponse fetched ? new FetchSend(send, fetched) : send);
+            exchange.answer(response instanceof FetchResponse ? new FetchSend(send) : send);
           } catch (RuntimeException e) {
             faults.warn(
                 () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, header));

@@ -9,15 +9,19 @@ import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -77,6 +81,10 @@ class SecurityTest {
 
   private static KafkaProducer<String, String> producer(
       String mechanism, String module, String password, String... more) {
+    return Clients.producer(PORT, login(mechanism, module, password, more));
+  }
+
+  private static String[] login(String mechanism, String module, String password, String... more) {
     List<String> settings =
         new ArrayList<>(
             List.of(
@@ -95,7 +103,7 @@ class SecurityTest {
         "org.apache.kafka.common.security.%s required username=\"alice\" password=\"%s\";"
             .formatted(module, password.replace("\\", "\\\\").replace("\"", "\\\"")));
     settings.addAll(List.of(more));
-    return Clients.producer(PORT, settings.toArray(String[]::new));
+    return settings.toArray(String[]::new);
   }
 
   @ParameterizedTest
@@ -154,6 +162,27 @@ class SecurityTest {
     assertRefused(
         "sasl.jaas.config",
         OAuthBearerLoginModule.class.getName()
-            + " required unsecuredLoginStringClaim_sub=alice unsecuredLoginStringClaim_iss=login unsecuredLoginStringClaim_aud=tidemark;");
+            + " required unsecuredLoginStringClaim_sub=alice unsecuredLoginStringClaim_iss=login"
+            + " unsecuredLoginStringClaim_aud=tidemark;");
+  }
+
+  @Test
+  @Timeout(120)
+  void a_backlog_is_read_from_its_files() {
+    String[] login = login("PLAIN", "plain.PlainLoginModule", PASSWORD);
+    KIT.createTopic("backlog", 1);
+    List<String> keys = IntStream.range(0, 80).mapToObj(String::valueOf).toList();
+    List<String> read = new ArrayList<>();
+    try (var producer = Clients.producer(PORT, login);
+        var consumer = Clients.consumer(PORT, login)) {
+      keys.forEach(key -> producer.send(new ProducerRecord<>("backlog", key, "x".repeat(100_000))));
+      producer.flush();
+      consumer.assign(List.of(new TopicPartition("backlog", 0)));
+      consumer.seekToBeginning(List.of());
+      while (read.size() < keys.size()) {
+        consumer.poll(Duration.ofSeconds(1)).forEach(it -> read.add(it.key()));
+      }
+    }
+    assertEquals(keys, read);
   }
 }

@@ -18,13 +18,13 @@ import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.journal.directory.StorageException;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.log.Deletions;
-import io.tidemark.journal.log.EventReader;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.log.UnforcedLogs;
 import io.tidemark.journal.metrics.StorageCounters;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;
+import io.tidemark.log.EntrySource;
 import io.tidemark.log.LastStates;
 import io.tidemark.log.LogState;
 import io.tidemark.settings.SettingNames;
@@ -162,7 +162,7 @@ public final class Storage implements Extension {
   }
 
   /** Reads entries without blocking the writers. Do not call it on actor threads. */
-  public EventReader eventReader() {
+  public EntrySource eventReader() {
     return logs;
   }
 

@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
-import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.record.ReadBuffers;
+import io.tidemark.record.FileRegion;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.io.IOException;
@@ -16,7 +15,7 @@ public final class BatchReader {
    * Number of recent reads whose end positions are kept, so that parallel readers can continue
    * there.
    */
-  private static final int MAX_ENDS = 16;
+  private static final int MAX_ENDS = 32;
 
   private final EntrySource source;
   private final String persistenceId;
@@ -46,18 +45,35 @@ public final class BatchReader {
    * @throws IOException when the disk fails or an entry is damaged
    */
   public ByteBuffer read(LogState log, long from, long limit, int maxBytes) throws IOException {
+    BatchCollector.Bytes collector = new BatchCollector.Bytes(log, from, limit, maxBytes);
+    collect(log, from, limit, collector);
+    return collector.found();
+  }
+
+  /**
+   * Like {@link #read}, and with the same checksums, but leaves the batches in their files.
+   *
+   * @return empty when the events are so small that {@link #read} is cheaper, or when {@code from}
+   *     is missing
+   */
+  public List<FileRegion> locate(LogState log, long from, long limit, int maxBytes)
+      throws IOException {
+    BatchCollector.Regions collector = new BatchCollector.Regions(log, from, limit, maxBytes);
+    collect(log, from, limit, collector);
+    return collector.found();
+  }
+
+  private void collect(LogState log, long from, long limit, BatchCollector collector)
+      throws IOException {
     Layout.Place place = log.layout().placeOf(from);
     if (place.from() < 0 || from >= limit) {
-      return ByteBuffer.allocate(0);
+      return;
     }
     long known = endedBefore(from, log);
-    long start = known >= place.from() ? known : narrow(log, place, from);
-    Collector collector = new Collector(log, from, limit, maxBytes);
-    source.read(persistenceId, start, collector::entry);
+    source.read(persistenceId, known >= place.from() ? known : narrow(log, place, from), collector);
     if (collector.nextOffset > from) {
       ended(collector.nextOffset, collector.nextSequenceNr);
     }
-    return ReadBuffers.trim(collector.found.flip());
   }
 
   /**
@@ -169,70 +185,8 @@ public final class BatchReader {
   }
 
   private static List<RecordBatch> liveBatches(LogState log, long sequenceNr, ByteBuffer payload) {
-    boolean known = sequenceNr <= log.sequenceNr();
-    if (!known || !(LogEventCodec.decode(payload) instanceof BatchesAppended appended)) {
-      return List.of();
-    }
-    return appended.content().list().stream()
+    return BatchCollector.batchesOf(log, sequenceNr, payload).stream()
         .filter(batch -> log.layout().cuts().isLive(batch.baseOffset(), sequenceNr))
         .toList();
-  }
-
-  private static final class Collector {
-    /** After so many bytes, more will probably follow until the answer is full. */
-    private static final int LARGE = 32 << 10;
-
-    private static final int ANSWER = 1 << 20;
-
-    private final LogState log;
-    private final long from;
-    private final long limit;
-    private final int maxBytes;
-    private ByteBuffer found = ByteBuffer.allocate(0);
-
-    /** The offset of the next batch, and the first event that can contain it. */
-    private long nextOffset = -1;
-
-    private long nextSequenceNr;
-
-    Collector(LogState log, long from, long limit, int maxBytes) {
-      this.log = log;
-      this.from = from;
-      this.limit = limit;
-      this.maxBytes = maxBytes;
-    }
-
-    boolean entry(long sequenceNr, ByteBuffer payload) {
-      nextSequenceNr = sequenceNr;
-      int eventBytes = payload.remaining();
-      for (RecordBatch batch : liveBatches(log, sequenceNr, payload)) {
-        if (batch.nextOffset() <= from) {
-          continue;
-        }
-        int bytes = found.position();
-        boolean full = bytes > 0 && bytes + batch.sizeInBytes() > maxBytes;
-        boolean hasGap = nextOffset >= 0 && batch.baseOffset() != nextOffset;
-        if (batch.baseOffset() >= limit || full || hasGap) {
-          return false;
-        }
-        add(batch);
-        nextOffset = batch.nextOffset();
-      }
-      nextSequenceNr = sequenceNr + 1;
-      // An event that fits only in part is read twice, and the next one is probably like this one.
-      boolean isFull =
-          found.position()
-              >= (eventBytes < LARGE ? maxBytes : Math.max(maxBytes / 2, maxBytes - eventBytes));
-      return sequenceNr < log.sequenceNr() && !isFull;
-    }
-
-    private void add(RecordBatch batch) {
-      int size = found.position() + batch.sizeInBytes();
-      if (size > found.capacity()) {
-        int room = size < LARGE ? 2 * size : Math.max(2 * size, ANSWER);
-        found = ReadBuffers.take(Math.max(size, Math.min(room, maxBytes))).put(found.flip());
-      }
-      found.put(batch.buffer());
-    }
   }
 }

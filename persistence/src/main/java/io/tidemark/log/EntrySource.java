@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -13,10 +14,19 @@ public interface EntrySource {
   @FunctionalInterface
   interface Visitor {
     boolean entry(long sequenceNr, ByteBuffer payload);
+
+    /** The same from a source that knows where the payload is stored. */
+    default boolean entry(long sequenceNr, ByteBuffer payload, FileRegion stored) {
+      return entry(sequenceNr, payload);
+    }
   }
 
   /**
-   * Visits the events in order, beginning exactly at {@code fromSequenceNr}. Blocks on the disk.
+   * Visits the acknowledged events in order, from {@code fromSequenceNr} or the first one that is
+   * not deleted. Blocks on the disk.
+   *
+   * @throws IOException when the disk fails or an entry is damaged; the visitor has received the
+   *     entries before it
    */
   void read(String persistenceId, long fromSequenceNr, Visitor visitor) throws IOException;
 }

@@ -67,7 +67,7 @@ public final class LogSerializer extends SerializerWithStringManifest
     return bytes;
   }
 
-  /** The journal passes a new buffer for each event, so the event's batches may share its bytes. */
+  /** Copies the bytes, because the journal uses its buffer again. */
   @Override
   public Object fromBinary(ByteBuffer buf, String manifest) {
     byte[] own = new byte[buf.remaining()];

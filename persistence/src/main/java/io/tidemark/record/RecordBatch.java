@@ -255,6 +255,11 @@ public final class RecordBatch {
     return Collections.unmodifiableList(records);
   }
 
+  /** Like {@link #records()}, but decodes each record only when it is needed. */
+  public RecordReader reader() {
+    return reader(DEFAULT_MAX_DECOMPRESSED_BYTES);
+  }
+
   /** Returns a reader after checking that the record count is possible for the number of bytes. */
   RecordReader reader(int maxDecompressedBytes) {
     checkNumbers();

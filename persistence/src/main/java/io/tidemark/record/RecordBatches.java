@@ -116,7 +116,7 @@ public final class RecordBatches {
   }
 
   private static void checkProducedRecords(RecordBatch batch) {
-    RecordReader reader = batch.reader(RecordBatch.DEFAULT_MAX_DECOMPRESSED_BYTES);
+    RecordReader reader = batch.reader();
     for (int expected = 0; reader.next(); expected++) {
       if (reader.offsetDelta() != expected) {
         throw batch.corrupt(

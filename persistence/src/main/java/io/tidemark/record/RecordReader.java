@@ -13,7 +13,7 @@ import java.util.List;
  * positions of its parts, so validating a batch allocates no memory. {@link #record} creates the
  * object.
  */
-final class RecordReader {
+public final class RecordReader {
   private static final int ABSENT = -1;
 
   private final RecordBatch batch;
@@ -57,7 +57,7 @@ final class RecordReader {
    * Moves to the next record. Returns false after the last one, and then checks that no bytes are
    * left.
    */
-  boolean next() {
+  public boolean next() {
     if (read == count) {
       if (position != end) {
         throw batch.corrupt("%d extra bytes after its last record".formatted(end - position));
@@ -95,7 +95,8 @@ final class RecordReader {
     return offsetDelta;
   }
 
-  Record record() {
+  /** The current record. */
+  public Record record() {
     long timestamp = logAppendTime ? baseTimestamp : baseTimestamp + timestampDelta;
     return new Record(
         baseOffset + offsetDelta,

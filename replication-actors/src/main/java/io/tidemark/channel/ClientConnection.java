@@ -1,6 +1,5 @@
 package io.tidemark.channel;
 
-import io.tidemark.record.ReadBuffers;
 import io.tidemark.request.Caller;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.Quota;
@@ -66,8 +65,7 @@ final class ClientConnection implements Connection.Handler, ClientMemory.Holder 
   private void answer(int requestBytes, Frames.Frame frame) {
     memory.addRequests(principal(), -requestBytes - REQUEST_BYTES);
     quota.sent(frame.bytes(), System.nanoTime());
-    connection.send(
-        new Frames.Frame(frame.head(), frame.tail(), () -> ReadBuffers.release(frame.tail())));
+    connection.send(frame);
     progressed();
   }
 

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.nio.file.FileSystemException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -271,7 +272,8 @@ public final class Connection implements ChannelLoop.Selectable {
     refused |= e instanceof ConnectException;
     boolean isLoss =
         e instanceof CancelledKeyException
-            || e instanceof IOException && !(e instanceof SSLException);
+            || e instanceof IOException
+                && !(e instanceof SSLException || e instanceof FileSystemException);
     if (isLoss) {
       close(e.toString());
     } else {
@@ -289,8 +291,8 @@ public final class Connection implements ChannelLoop.Selectable {
 
   @Override
   public void close(String reason) {
-    ChannelLoop.closeQuietly(socket);
     outbox.discard();
+    ChannelLoop.closeQuietly(socket);
     if (closed.complete(reason) && loop != null) {
       loop.wakeUp();
     }

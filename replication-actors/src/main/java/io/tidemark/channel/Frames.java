@@ -1,6 +1,9 @@
 package io.tidemark.channel;
 
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.record.FileRegion;
 import io.tidemark.wire.ClientMessages;
+import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.Data;
 import io.tidemark.wire.WireMessages;
 import io.tidemark.wire.WireSerializer;
@@ -44,15 +47,15 @@ final class Frames {
    * A frame to send.
    *
    * @param tail follows the head; often a message's records, which are not copied
-   * @param written runs when both buffers are no longer needed; never for a frame that is dropped
+   * @param regions follow the tail
    */
-  record Frame(ByteBuffer head, ByteBuffer tail, Runnable written) {
+  record Frame(ByteBuffer head, ByteBuffer tail, List<FileRegion> regions) {
     Frame(ByteBuffer head, ByteBuffer tail) {
-      this(head, tail, () -> {});
+      this(head, tail, List.of());
     }
 
     int bytes() {
-      return head.remaining() + tail.remaining();
+      return head.remaining() + tail.remaining() + FileRegion.bytesOf(regions);
     }
   }
 
@@ -100,10 +103,17 @@ final class Frames {
 
   /** On the client port, a request and its answer begin with the same number. */
   static Frame call(int number, Data message) {
-    return of(
-        WireMessages.kindOf(message),
-        head -> WireMessages.writeHead(message, head.putInt(number), ClientMessages.NO_REFS),
-        WireMessages.tailOf(message));
+    Frame frame =
+        of(
+            WireMessages.kindOf(message),
+            head -> WireMessages.writeHead(message, head.putInt(number), ClientMessages.NO_REFS),
+            WireMessages.tailOf(message));
+    if (message instanceof ReplicaMessage.Reply reply
+        && reply.response() instanceof FetchResponse fetched) {
+      frame = new Frame(frame.head(), frame.tail(), fetched.regions());
+      frame.head().putInt(0, frame.bytes() - LENGTH_BYTES);
+    }
+    return frame;
   }
 
   static Frame call(int number, ClientMessages.Kind<?, ?> kind, Object message) {

@@ -1,8 +1,10 @@
 package io.tidemark.channel;
 
 import io.tidemark.channel.Frames.Frame;
+import io.tidemark.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -26,6 +28,8 @@ final class Outbox {
   /** The objects of a waiting frame take this much memory, however small it is. */
   private static final int MIN_FRAME_BYTES = 256;
 
+  private static final int REGION_BYTES = 64;
+
   /** Shared by all connections that a thread writes to, so that an idle one needs no memory. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(Inbox.BUFFER_BYTES));
@@ -47,6 +51,12 @@ final class Outbox {
   private Frame current;
   private int currentBytes;
 
+  /** How many bytes of the current frame's regions are written. */
+  private int transferred;
+
+  /** Guarded by this. */
+  private boolean discarded;
+
   Outbox(WritableByteChannel socket, TlsSession tls) {
     this.socket = socket;
     this.tls = tls;
@@ -58,11 +68,13 @@ final class Outbox {
   }
 
   private static int memoryOf(Frame frame) {
-    return Math.max(MIN_FRAME_BYTES, frame.bytes());
+    int inMemory = frame.head().remaining() + frame.tail().remaining();
+    return Math.max(MIN_FRAME_BYTES, inMemory) + frame.regions().size() * REGION_BYTES;
   }
 
-  /** Frees the waiting frames of a closed connection. */
-  void discard() {
+  /** Frees the waiting frames. Call it before the socket is closed. */
+  synchronized void discard() {
+    discarded = true;
     queue.clear();
   }
 
@@ -71,7 +83,7 @@ final class Outbox {
    * one frame.
    */
   boolean add(Frame frame) {
-    if (queuedBytes.get() + frame.bytes() > MAX_BYTES) {
+    if (queuedBytes.get() + memoryOf(frame) > MAX_BYTES) {
       return false;
     }
     addAnyway(frame);
@@ -121,6 +133,13 @@ final class Outbox {
       if (current == null && queue.isEmpty()) {
         return true;
       }
+      if (tls == null && isAtRegions()) {
+        written += current.bytes() - transferred;
+        if (!transfer(this::sendFile)) {
+          return false;
+        }
+        continue;
+      }
       ByteBuffer bytes = tls == null ? fill() : tls.encrypt(fill());
       written += socket.write(bytes);
       if (bytes.hasRemaining()) {
@@ -128,10 +147,52 @@ final class Outbox {
         return false;
       }
     }
-    return false;
+    return current == null && queue.isEmpty();
   }
 
-  private ByteBuffer fill() {
+  private boolean isAtRegions() {
+    return current != null && !current.head().hasRemaining() && !current.tail().hasRemaining();
+  }
+
+  /** Returns whether the current frame is complete. */
+  private boolean transfer(FileRegion.Target target) throws IOException {
+    transferred += FileRegion.transfer(current.regions(), transferred, target);
+    if (transferred < current.bytes()) {
+      return false;
+    }
+    finishFrame();
+    return true;
+  }
+
+  private void finishFrame() {
+    current = null;
+    transferred = 0;
+    queuedBytes.addAndGet(-currentBytes);
+  }
+
+  /**
+   * Java does not guard a transfer against a close. After a close, the socket's descriptor may
+   * belong to another file.
+   */
+  private synchronized long sendFile(FileChannel file, long position, long count)
+      throws IOException {
+    if (discarded) {
+      throw new IOException("the connection is closed");
+    }
+    return file.transferTo(position, count, socket);
+  }
+
+  /** TLS needs the bytes in memory. */
+  private static long readFile(FileChannel file, long position, long count) throws IOException {
+    ByteBuffer buffer = BUFFER.get();
+    int read =
+        file.read(
+            buffer.limit((int) Math.min(buffer.capacity(), buffer.position() + count)), position);
+    buffer.limit(buffer.capacity());
+    return read;
+  }
+
+  private ByteBuffer fill() throws IOException {
     ByteBuffer buffer = BUFFER.get().clear();
     while (buffer.hasRemaining()) {
       if (current == null) {
@@ -144,9 +205,11 @@ final class Outbox {
       Frames.move(current.head(), buffer);
       Frames.move(current.tail(), buffer);
       if (current.bytes() == 0) {
-        current.written().run();
-        current = null;
-        queuedBytes.addAndGet(-currentBytes);
+        finishFrame();
+      } else if (tls == null) {
+        break;
+      } else if (isAtRegions()) {
+        transfer(Outbox::readFile);
       }
     }
     return buffer.flip();

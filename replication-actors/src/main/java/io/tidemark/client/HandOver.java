@@ -57,7 +57,6 @@ final class HandOver<T> extends GraphStage<FlowShape<Fetched, T>> {
     /** The fetch that is being emitted; null when it is finished. */
     private Fetched fetched;
 
-    private int next;
     private boolean awaitsDeadLetter;
 
     Logic(Attributes attributes) {
@@ -70,7 +69,7 @@ final class HandOver<T> extends GraphStage<FlowShape<Fetched, T>> {
             @Override
             public void onPush() {
               fetched = grab(in);
-              next = 0;
+              releaseIfFinished();
               emitNext();
             }
 
@@ -120,12 +119,16 @@ final class HandOver<T> extends GraphStage<FlowShape<Fetched, T>> {
     }
 
     private ConsumerRecord<ByteBuffer, ByteBuffer> take() {
-      ConsumerRecord<ByteBuffer, ByteBuffer> record = fetched.records().get(next++);
-      if (next == fetched.records().size()) {
-        fetched.share().handedOn(record.offset());
+      ConsumerRecord<ByteBuffer, ByteBuffer> record = fetched.records().next();
+      releaseIfFinished();
+      return record;
+    }
+
+    private void releaseIfFinished() {
+      if (!fetched.records().hasNext()) {
+        fetched.share().handedOn(fetched.lastOffset());
         fetched = null;
       }
-      return record;
     }
 
     /**

@@ -9,9 +9,10 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionReader.Place;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -20,8 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The records of one partition while a consumer reads it. They arrive in lists, one per fetch, and
- * {@link HandOver} emits them one by one.
+ * The records of one partition while a consumer reads it. They arrive fetch by fetch, and {@link
+ * HandOver} emits them one by one.
  *
  * <p>One stream uses it. Its consumer stops it, and reads {@link #end} and {@link #id}. Invariant:
  * after {@link #stop}, no record is emitted, and {@link #end} is the position after the last one.
@@ -33,12 +34,13 @@ final class PartitionFeed {
   /**
    * The records of one fetch.
    *
-   * @param records at least one
+   * @param lastOffset of the answer, even if that record is hidden
    * @param share accounts for the records' memory
    */
   record Fetched(
       PartitionFeed feed,
-      List<ConsumerRecord<ByteBuffer, ByteBuffer>> records,
+      Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> records,
+      long lastOffset,
       FetchMemory.Share share) {}
 
   private final TopicPartition partition;
@@ -158,9 +160,9 @@ final class PartitionFeed {
             place ->
                 Source.unfoldAsync(
                     place, from -> next(reader, from, share).thenApply(Optional::of)))
-        .filter(records -> !records.isEmpty())
+        .filter(Optional::isPresent)
+        .map(Optional::get)
         .buffer(settings.prefetch(), OverflowStrategy.backpressure())
-        .map(records -> new Fetched(this, records, share))
         .watchTermination(
             (used, done) -> {
               done.whenComplete(
@@ -204,7 +206,7 @@ final class PartitionFeed {
     };
   }
 
-  private CompletionStage<Pair<Place, List<ConsumerRecord<ByteBuffer, ByteBuffer>>>> next(
+  private CompletionStage<Pair<Place, Optional<Fetched>>> next(
       PartitionReader reader, Place from, FetchMemory.Share share) {
     return share
         .mayFetch()
@@ -218,9 +220,7 @@ final class PartitionFeed {
             (served, failure) -> {
               if (failure != null) {
                 return elsewhere(reader, from, failure)
-                    .thenApply(
-                        place ->
-                            Pair.create(place, List.<ConsumerRecord<ByteBuffer, ByteBuffer>>of()));
+                    .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
               }
               if (id == null) {
                 id = new PartitionId(served.topicId(), partition.partition());
@@ -231,17 +231,22 @@ final class PartitionFeed {
                     partition.partition(),
                     "the topic was deleted and created again; restart the consumer");
               }
-              List<ConsumerRecord<ByteBuffer, ByteBuffer>> records =
-                  reader.recordsOf(served.response(), from.offset());
-              Place next = from.behind(served.response());
-              if (!records.isEmpty()) {
-                share.fetched(
-                    records.get(records.size() - 1).offset(),
-                    served.response().records().remaining());
-              }
-              return CompletableFuture.completedFuture(Pair.create(next, records));
+              return CompletableFuture.completedFuture(accept(served.response(), from, share));
             })
         .thenCompose(result -> result);
+  }
+
+  private Pair<Place, Optional<Fetched>> accept(
+      FetchResponse response, Place from, FetchMemory.Share share) {
+    Place next = from.behind(response);
+    if (next.offset() <= from.offset()) {
+      return Pair.create(next, Optional.empty());
+    }
+    var records =
+        new FetchedRecords(
+            partition.topic(), partition.partition(), response, from.offset(), next.offset());
+    share.fetched(next.offset() - 1, response.records().remaining());
+    return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, share)));
   }
 
   /** Handles a log that does not have the next offset to read. */

@@ -4,17 +4,16 @@ import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorRef;
 import akka.japi.Pair;
+import akka.stream.ActorAttributes;
+import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
-import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
-import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -173,23 +172,21 @@ public final class PartitionReader {
    */
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset, long until) {
     return Source.unfoldAsync(new Place(offset, -1), from -> next(from, until))
-        .mapConcat(records -> records);
+        .mapConcat(records -> () -> records)
+        // Resuming would drop the rest of an answer.
+        .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
-  private CompletionStage<Optional<Pair<Place, List<ConsumerRecord<ByteBuffer, ByteBuffer>>>>> next(
-      Place from, long until) {
+  private CompletionStage<Optional<Pair<Place, FetchedRecords>>> next(Place from, long until) {
     if (from.offset() >= until) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return fetch(from.offset(), from.lastEpoch(), FETCH_BYTES)
         .thenApply(
             served -> {
-              var records = recordsOf(served.response(), from.offset());
-              Place next = from.behind(served.response());
-              if (next.offset() > until) {
-                records.removeIf(record -> record.offset() >= until);
-              }
-              return Optional.of(Pair.create(next, records));
+              var records =
+                  new FetchedRecords(topic, partition, served.response(), from.offset(), until);
+              return Optional.of(Pair.create(from.behind(served.response()), records));
             });
   }
 
@@ -208,30 +205,6 @@ public final class PartitionReader {
       RecordBatch last = batches.get(batches.size() - 1);
       return new Place(Math.min(last.nextOffset(), response.highWatermark()), last.leaderEpoch());
     }
-  }
-
-  List<ConsumerRecord<ByteBuffer, ByteBuffer>> recordsOf(FetchResponse response, long from) {
-    List<ConsumerRecord<ByteBuffer, ByteBuffer>> found = new ArrayList<>();
-    List<RecordBatch> batches = RecordBatches.list(response.records());
-    batches.forEach(RecordBatch::validate);
-    for (RecordBatch batch : AbortedRecords.drop(batches, response.abortedTransactions())) {
-      for (Record record : batch.records()) {
-        boolean asked = record.offset() >= from && record.offset() < response.highWatermark();
-        if (asked) {
-          found.add(
-              new ConsumerRecord<>(
-                  topic,
-                  partition,
-                  record.offset(),
-                  batch.leaderEpoch(),
-                  record.timestamp(),
-                  record.key(),
-                  record.value(),
-                  record.headers()));
-        }
-      }
-    }
-    return found;
   }
 
   /** Deletes the records before the offset, and returns the log's new start offset. */

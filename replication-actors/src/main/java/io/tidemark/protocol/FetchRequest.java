@@ -27,6 +27,8 @@ import java.util.UUID;
  *     newer one immediately; −1 for a reader
  * @param rack the reader's rack, so that the leader can propose a closer replica (KIP-392); empty
  *     to read from the leader, and for a follower
+ * @param zeroCopy whether the answer may have {@link FetchResponse#regions}. A port of the broker
+ *     sets it; it is never sent
  */
 public record FetchRequest(
     int replicaId,
@@ -43,7 +45,8 @@ public record FetchRequest(
     int maxBytes,
     long highWatermark,
     String rack,
-    IsolationLevel isolation)
+    IsolationLevel isolation,
+    boolean zeroCopy)
     implements ReplicaRequest<FetchResponse> {
 
   public static final int CONSUMER = -1;
@@ -79,7 +82,8 @@ public record FetchRequest(
         maxBytes,
         highWatermark,
         rack,
-        IsolationLevel.READ_UNCOMMITTED);
+        IsolationLevel.READ_UNCOMMITTED,
+        false);
   }
 
   /** Creates a reader's request. Readers are not replicas and acknowledge nothing. */
@@ -104,19 +108,23 @@ public record FetchRequest(
 
   /** Returns the same request for a reader that prefers a replica in its own rack. */
   public FetchRequest in(String readersRack) {
-    return with(lastFetchedEpoch, readersRack, isolation);
+    return with(lastFetchedEpoch, readersRack, isolation, zeroCopy);
   }
 
   /** Returns the same request for a reader whose last record has this epoch (KIP-320). */
   public FetchRequest after(int epoch) {
-    return with(epoch, rack, isolation);
+    return with(epoch, rack, isolation, zeroCopy);
   }
 
   public FetchRequest with(IsolationLevel level) {
-    return with(lastFetchedEpoch, rack, level);
+    return with(lastFetchedEpoch, rack, level, zeroCopy);
   }
 
-  private FetchRequest with(int epoch, String readersRack, IsolationLevel level) {
+  public FetchRequest withZeroCopy() {
+    return with(lastFetchedEpoch, rack, isolation, true);
+  }
+
+  private FetchRequest with(int epoch, String readersRack, IsolationLevel level, boolean inFiles) {
     return new FetchRequest(
         replicaId,
         brokerEpoch,
@@ -132,7 +140,8 @@ public record FetchRequest(
         maxBytes,
         highWatermark,
         readersRack,
-        level);
+        level,
+        inFiles);
   }
 
   public boolean readsCommitted() {

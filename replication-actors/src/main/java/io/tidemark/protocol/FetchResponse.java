@@ -2,6 +2,7 @@ package io.tidemark.protocol;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogState;
+import io.tidemark.record.FileRegion;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -15,6 +16,8 @@ import java.util.List;
  * @param abortedTransactions those with batches in this answer, for a reader of committed records
  * @param preferredReadReplica a closer replica for the reader; −1 for none (KIP-392)
  * @param records whole v2 batches; must never be written to
+ * @param regions the batches in their files, instead of {@code records}; only for a request with
+ *     {@code zeroCopy}. The client receives them as {@code records}
  */
 public record FetchResponse(
     ErrorCode error,
@@ -25,8 +28,33 @@ public record FetchResponse(
     CurrentLeader currentLeader,
     List<AbortedTransaction> abortedTransactions,
     int preferredReadReplica,
-    ByteBuffer records)
+    ByteBuffer records,
+    List<FileRegion> regions)
     implements ReplicaResponse {
+
+  /** An answer with its records in memory. */
+  public FetchResponse(
+      ErrorCode error,
+      long highWatermark,
+      long lastStableOffset,
+      long logStartOffset,
+      Diverging diverging,
+      CurrentLeader currentLeader,
+      List<AbortedTransaction> abortedTransactions,
+      int preferredReadReplica,
+      ByteBuffer records) {
+    this(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        records,
+        List.of());
+  }
 
   /** The end of the highest epoch that both logs may have in common. */
   public record Diverging(int epoch, long endOffset) {}
@@ -91,7 +119,8 @@ public record FetchResponse(
         currentLeader,
         abortedTransactions,
         preferredReadReplica,
-        records);
+        records,
+        regions);
   }
 
   /** Returns the answer with a closer replica for the reader. */
@@ -105,7 +134,8 @@ public record FetchResponse(
         currentLeader,
         abortedTransactions,
         replica,
-        records);
+        records,
+        regions);
   }
 
   public FetchResponse withRecords(ByteBuffer newRecords) {
@@ -123,5 +153,24 @@ public record FetchResponse(
         aborted,
         preferredReadReplica,
         newRecords);
+  }
+
+  public FetchResponse withRegions(List<FileRegion> stored) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        NO_RECORDS,
+        stored);
+  }
+
+  /** The size of the batches, wherever they are. */
+  public int sizeInBytes() {
+    return records.remaining() + FileRegion.bytesOf(regions);
   }
 }

@@ -57,7 +57,8 @@ final class DelayedReads {
                 request.maxBytes(),
                 log,
                 false,
-                request.readsCommitted())
+                request.readsCommitted(),
+                request.zeroCopy())
             : new Answer(fetch.token(), head));
   }
 

@@ -335,7 +335,8 @@ public final class LeaderCore {
               request.maxBytes(),
               writer.log(),
               replicationQuota(request) != null,
-              request.readsCommitted()));
+              request.readsCommitted(),
+              request.zeroCopy()));
       return;
     }
     if (request.isFromReplica()) {

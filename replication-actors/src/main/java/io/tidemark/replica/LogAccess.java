@@ -10,10 +10,13 @@ import io.tidemark.log.EntrySource;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.PartitionLog;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.record.FileRegion;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -107,6 +110,19 @@ public final class LogAccess {
   /** Reads the batches from disk, on another thread than the actor's. */
   public CompletionStage<ByteBuffer> read(LogState log, long from, long limit, int maxBytes) {
     return offThread(() -> reader.read(log, from, limit, maxBytes));
+  }
+
+  /** Reads the answer to a fetch from disk, on another thread than the actor's. */
+  CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
+    return offThread(
+        () -> {
+          List<FileRegion> regions =
+              reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
+          return regions.isEmpty()
+              ? ReadAnswers.found(
+                  read, reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
+              : read.head().withRegions(regions);
+        });
   }
 
   /**

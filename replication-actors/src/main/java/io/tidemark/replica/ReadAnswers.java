@@ -66,11 +66,11 @@ public final class ReadAnswers {
       return;
     }
     context.pipeToSelf(
-        log.read(read.log(), read.from(), read.limit(), read.maxBytes()),
-        (records, failure) ->
+        log.read(read),
+        (response, failure) ->
             new WasRead(
                 new ReplicaEffect.Answer(
-                    read.token(), failure == null ? found(read, records) : lost(read, failure)),
+                    read.token(), failure == null ? response : lost(read, failure)),
                 read.throttled(),
                 failure));
   }

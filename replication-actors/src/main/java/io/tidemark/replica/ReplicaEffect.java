@@ -37,8 +37,25 @@ public sealed interface ReplicaEffect {
       int maxBytes,
       LogState log,
       boolean throttled,
-      boolean readsCommitted)
+      boolean readsCommitted,
+      boolean zeroCopy)
       implements ReplicaEffect {
+    /** Bounds the search for aborted transactions. */
+    private static final int REGION_OFFSETS = 50_000;
+
+    /**
+     * Batches below this offset may stay in their files. Naming aborted transactions needs them in
+     * memory.
+     */
+    long regionLimit() {
+      long near = Math.min(limit, from + REGION_OFFSETS);
+      if (!zeroCopy
+          || readsCommitted && !log.transactions().aborted().overlapping(from, near).isEmpty()) {
+        return from;
+      }
+      return readsCommitted ? near : limit;
+    }
+
     public FetchResponse answerWith(ByteBuffer records) {
       return readsCommitted
           ? AbortedRecords.name(head, records, log.transactions().aborted())

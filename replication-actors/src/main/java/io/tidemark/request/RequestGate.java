@@ -38,8 +38,7 @@ public final class RequestGate {
       if (response.error() != ErrorCode.NONE) {
         errors.increment();
       } else {
-        bytes.add(
-            response instanceof FetchResponse fetched ? fetched.records().remaining() : produced);
+        bytes.add(response instanceof FetchResponse fetched ? fetched.sizeInBytes() : produced);
       }
     }
   }

@@ -73,7 +73,8 @@ final class WireFormat {
         in.getInt(),
         in.getLong(),
         text(in),
-        isolation(in));
+        isolation(in),
+        false);
   }
 
   private static IsolationLevel isolation(ByteBuffer in) {

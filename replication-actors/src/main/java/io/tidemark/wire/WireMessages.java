@@ -1,6 +1,7 @@
 package io.tidemark.wire;
 
 import akka.actor.typed.ActorRef;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.record.Fields;
@@ -61,7 +62,10 @@ public final class WireMessages {
     WireCodec<T> codec = WireCodec.of(body);
     Fields.write(out, body, codec.writer());
     if (codec.records() != null) {
-      out.putInt(codec.records().apply(body).remaining());
+      out.putInt(
+          body instanceof FetchResponse fetched
+              ? fetched.sizeInBytes()
+              : codec.records().apply(body).remaining());
     }
   }
 

@@ -63,7 +63,7 @@ class HandOverTest {
                           "orders", 0, offset, EPOCH, 0, null, null, List.of()))
               .toList();
       SinkQueueWithCancel<Long> emitted =
-          Source.single(new PartitionFeed.Fetched(feed, fetched, memory.open()))
+          Source.single(new PartitionFeed.Fetched(feed, fetched.iterator(), 0, memory.open()))
               .via(new HandOver<>(settings, (from, record) -> record.offset()))
               .runWith(Sink.queue(), kit.system());
       long last = get(emitted.pull()).orElseThrow();

@@ -16,6 +16,9 @@ import java.util.stream.Stream;
  * is in it.
  */
 final class Samples {
+  private static final Map<String, Object> NEVER_SENT =
+      Map.of("zeroCopy", false, "regions", List.of());
+
   private final ActorRef<?> ref;
 
   Samples(ActorRef<?> ref) {
@@ -52,9 +55,11 @@ final class Samples {
     for (int i = 0; i < components.length; i++) {
       types[i] = components[i].getType();
       values[i] =
-          hasKinds(types[i])
-              ? all(types[i]).skip(kind).findFirst().orElseThrow()
-              : value(components[i].getGenericType(), i + 1);
+          NEVER_SENT.containsKey(components[i].getName())
+              ? NEVER_SENT.get(components[i].getName())
+              : hasKinds(types[i])
+                  ? all(types[i]).skip(kind).findFirst().orElseThrow()
+                  : value(components[i].getGenericType(), i + 1);
     }
     try {
       var constructor = type.getDeclaredConstructor(types);

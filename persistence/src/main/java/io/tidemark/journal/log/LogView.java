@@ -4,7 +4,6 @@ import io.tidemark.journal.segment.EntryCursor;
 import io.tidemark.journal.segment.IndexFile;
 import io.tidemark.journal.segment.Segment;
 import io.tidemark.journal.segment.SegmentHeader;
-import io.tidemark.record.ReadBuffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -41,7 +40,7 @@ record LogView(
     while (at != null && at.getKey() <= upTo) {
       Map.Entry<Long, Segment> next = segments.higherEntry(at.getKey());
       long last = next == null ? upTo : Math.min(upTo, next.getValue().header.previousSequenceNr());
-      ByteBuffer buffer = ReadBuffers.take(ReadBuffers.BYTES);
+      ByteBuffer buffer = CursorBuffers.take();
       try {
         if (from <= last && !read(at.getValue(), from, last, buffer, reader)) {
           return;
@@ -53,7 +52,7 @@ record LogView(
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
       } finally {
-        ReadBuffers.release(buffer);
+        CursorBuffers.release(buffer);
       }
       at = next;
     }

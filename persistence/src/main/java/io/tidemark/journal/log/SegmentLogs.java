@@ -5,6 +5,7 @@ import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.SegmentSizes;
+import io.tidemark.log.EntrySource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -19,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The logs of all persistence ids of a storage directory. */
-public final class SegmentLogs implements EventReader {
+public final class SegmentLogs implements EntrySource {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLogs.class);
 
   private final Path folder;
@@ -101,10 +102,11 @@ public final class SegmentLogs implements EventReader {
   }
 
   @Override
-  public void read(String persistenceId, long fromSequenceNr, EntryVisitor visitor)
-      throws IOException {
+  public void read(String persistenceId, long fromSequenceNr, Visitor visitor) throws IOException {
     log(persistenceId)
-        .read(fromSequenceNr, entry -> visitor.entry(entry.sequenceNr(), entry.payload()));
+        .read(
+            fromSequenceNr,
+            entry -> visitor.entry(entry.sequenceNr(), entry.payload(), entry.payloadRegion()));
   }
 
   /** The logs that were truncated, with the number of bytes. */

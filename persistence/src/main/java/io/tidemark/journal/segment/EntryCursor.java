@@ -1,5 +1,6 @@
 package io.tidemark.journal.segment;
 
+import io.tidemark.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,7 @@ public final class EntryCursor {
         ByteBuffer.allocate((int) Math.min(CHUNK, Math.max(0, limit - position))));
   }
 
-  /** The same with a buffer of the caller's, which begins at the start of its array. */
+  /** The same with a buffer of the caller's. */
   public EntryCursor(Segment segment, long position, long limit, ByteBuffer buffer) {
     this.segment = segment;
     this.position = position;
@@ -82,8 +83,11 @@ public final class EntryCursor {
       kept = 0;
     }
     ByteBuffer next = bytes > chunk.capacity() ? ByteBuffer.allocate(bytes) : chunk;
-    System.arraycopy(chunk.array(), chunk.limit() - kept, next.array(), 0, kept);
-    int wanted = Math.min(next.capacity(), Math.max(CHUNK, bytes));
+    if (next != chunk || kept < chunk.limit()) {
+      next.put(0, chunk, chunk.limit() - kept, kept);
+    }
+    // After a large entry only the next header is read, because the reader may stop here.
+    int wanted = Math.min(next.capacity(), bytes < CHUNK / 4 ? CHUNK : bytes + EntryFormat.FIXED);
     next.clear().position(kept).limit((int) Math.min(wanted, limit - position));
     chunk = next;
     chunkAt = position;
@@ -127,12 +131,19 @@ public final class EntryCursor {
 
   /** Valid only until the cursor moves. */
   public ByteBuffer payload() {
-    int at =
-        field(EntryFormat.FIXED)
-            + stringLength(EntryFormat.MANIFEST_LENGTH)
-            + stringLength(EntryFormat.EVENT_MANIFEST_LENGTH)
-            + stringLength(EntryFormat.WRITER_LENGTH);
-    return chunk.slice(at, chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
+    return chunk.slice(payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
+  }
+
+  public FileRegion payloadRegion() {
+    return new FileRegion(
+        segment, chunkAt + payloadAt(), chunk.getInt(field(EntryFormat.PAYLOAD_LENGTH)));
+  }
+
+  private int payloadAt() {
+    return field(EntryFormat.FIXED)
+        + stringLength(EntryFormat.MANIFEST_LENGTH)
+        + stringLength(EntryFormat.EVENT_MANIFEST_LENGTH)
+        + stringLength(EntryFormat.WRITER_LENGTH);
   }
 
   /** The current entry. Its payload is valid only until the cursor moves. */
@@ -152,6 +163,8 @@ public final class EntryCursor {
   }
 
   private String utf8(int at, int length) {
-    return new String(chunk.array(), at, length, StandardCharsets.UTF_8);
+    byte[] bytes = new byte[length];
+    chunk.get(at, bytes);
+    return new String(bytes, StandardCharsets.UTF_8);
   }
 }

@@ -3,9 +3,12 @@ package io.tidemark.journal.segment;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.files.OpenFiles.Access;
+import io.tidemark.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -17,7 +20,7 @@ import java.util.Arrays;
  *
  * <p>Writes are guarded by the log; any thread may read.
  */
-public class Segment {
+public class Segment implements FileRegion.Source {
   public static final String SUFFIX = ".seg";
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 * 1024).asReadOnlyBuffer();
 
@@ -182,6 +185,25 @@ public class Segment {
         channel -> {
           DurableFiles.readFully(channel, into, position);
           return null;
+        });
+  }
+
+  @Override
+  public long transfer(long position, long count, FileRegion.Target target) throws IOException {
+    return files.use(
+        file,
+        Access.READ,
+        channel -> {
+          try {
+            long taken = target.transferFrom(channel, position, count);
+            if (!channel.isOpen() || taken <= 0 && position >= channel.size()) {
+              throw new FileSystemException(file.toString(), null, "unreadable at " + position);
+            }
+            return taken;
+          } catch (ClosedChannelException e) {
+            // The pool would try again, but the target may have taken some of the bytes.
+            throw new IOException("the transfer from " + file + " was cut off", e);
+          }
         });
   }
 

@@ -1,0 +1,21 @@
+package io.tidemark.kafka;
+
+import io.tidemark.record.FileRegion;
+import java.io.IOException;
+import java.util.List;
+import org.apache.kafka.common.network.TransferableChannel;
+import org.apache.kafka.common.record.internal.DefaultRecordsSend;
+import org.apache.kafka.common.record.internal.TransferableRecords;
+
+/** Records that go from their files to the socket. */
+record RegionRecords(List<FileRegion> regions, int sizeInBytes) implements TransferableRecords {
+  @Override
+  public DefaultRecordsSend<RegionRecords> toSend() {
+    return new DefaultRecordsSend<>(this);
+  }
+
+  @Override
+  public int writeTo(TransferableChannel channel, int written, int left) throws IOException {
+    return FileRegion.transfer(regions, written, channel::transferFrom);
+  }
+}
