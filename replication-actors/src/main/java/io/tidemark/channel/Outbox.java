@@ -28,8 +28,6 @@ final class Outbox {
   /** The objects of a waiting frame take this much memory, however small it is. */
   private static final int MIN_FRAME_BYTES = 256;
 
-  private static final int REGION_BYTES = 64;
-
   /** Shared by all connections that a thread writes to, so that an idle one needs no memory. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(Inbox.BUFFER_BYTES));
@@ -68,8 +66,8 @@ final class Outbox {
   }
 
   private static int memoryOf(Frame frame) {
-    int inMemory = frame.head().remaining() + frame.tail().remaining();
-    return Math.max(MIN_FRAME_BYTES, inMemory) + frame.regions().size() * REGION_BYTES;
+    // File regions count too. Otherwise a client that never reads could cause endless disk reads.
+    return Math.max(MIN_FRAME_BYTES, frame.bytes());
   }
 
   /** Frees the waiting frames. Call it before the socket is closed. */
@@ -83,7 +81,7 @@ final class Outbox {
    * one frame.
    */
   boolean add(Frame frame) {
-    if (queuedBytes.get() + memoryOf(frame) > MAX_BYTES) {
+    if (queuedBytes.get() + frame.bytes() > MAX_BYTES) {
       return false;
     }
     addAnyway(frame);
@@ -171,8 +169,8 @@ final class Outbox {
   }
 
   /**
-   * Java does not guard a transfer against a close. After a close, the socket's descriptor may
-   * belong to another file.
+   * Synchronized with {@link #discard}, because {@code transferTo} does not lock the socket. If the
+   * socket closed meanwhile, the bytes could go to a file that has reused its descriptor.
    */
   private synchronized long sendFile(FileChannel file, long position, long count)
       throws IOException {

@@ -2,7 +2,6 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
-import akka.stream.ThrottleMode;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
@@ -16,10 +15,10 @@ import java.util.concurrent.CompletionStage;
  */
 public final class Committer {
   /** While a commit is in progress, up to this many times {@code max-batch} offsets may wait. */
-  private static final int MAX_WAITING = 1_000;
+  private static final int MAX_WAITING = 100;
 
   /** A commit costs the nodes as much as thousands of records that are read. */
-  private static final int COMMITS_PER_SECOND = 10;
+  private static final Duration BETWEEN_COMMITS = Duration.ofMillis(20);
 
   private Committer() {}
 
@@ -30,8 +29,7 @@ public final class Committer {
         .groupedWithin(settings.maxBatch(), settings.maxInterval())
         .map(CommittableOffsetBatch::of)
         .batch(MAX_WAITING, batch -> batch, CommittableOffsetBatch::and)
-        .throttle(
-            COMMITS_PER_SECOND, Duration.ofSeconds(1), COMMITS_PER_SECOND, ThrottleMode.shaping())
+        .throttle(1, BETWEEN_COMMITS)
         .mapAsync(1, batch -> batch.commit().thenApply(done -> batch));
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.channel.Frames.Frame;
+import io.tidemark.record.FileRegion;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -173,5 +174,19 @@ class FramingTest {
     inbox.read(frame -> {});
 
     assertEquals(14, inbox.bufferedBytes());
+  }
+
+  @Test
+  void file_regions_count_towards_the_limit_of_unsent_data() {
+    Outbox outbox = new Outbox(null, null);
+    Frames.Frame half =
+        new Frames.Frame(
+            Frames.NOTHING,
+            Frames.NOTHING,
+            List.of(new FileRegion(null, 0, (int) Outbox.MAX_BYTES / 2)));
+
+    assertEquals(
+        List.of(true, true, false), List.of(outbox.add(half), outbox.add(half), outbox.add(half)));
+    assertEquals(Outbox.MAX_BYTES, outbox.bufferedBytes());
   }
 }
