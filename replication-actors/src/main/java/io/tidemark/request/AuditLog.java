@@ -9,7 +9,6 @@ import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.security.RareLog;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,8 +20,6 @@ final class AuditLog {
 
   private final RareLog denials = new RareLog(LOG);
 
-  private final AtomicReference<String> last = new AtomicReference<>();
-
   static boolean covers(Caller caller, Access access, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
     boolean isForcedAbort = request instanceof WriteMarkerRequest && !caller.principal().isEmpty();
@@ -31,7 +28,6 @@ final class AuditLog {
 
   /**
    * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
-   * Its retries get none.
    */
   void answered(Caller caller, Access access, Request<?> request, ErrorCode error) {
     if (error == ErrorCode.NONE
@@ -46,10 +42,7 @@ final class AuditLog {
                       access,
                       error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
                       textOf(request)));
-      boolean repeats = line.equals(last.getAndSet(line)) && error != ErrorCode.NONE;
-      if (!repeats) {
-        LOG.info(line);
-      }
+      LOG.info(line);
     }
   }
 
