@@ -101,9 +101,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private boolean ticking;
 
-  /** Whether records have arrived since the last tick. Then nothing in the core is overdue. */
-  private boolean flowing;
-
   private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
     super(context);
     context.setLoggerName(ReaderActor.class);
@@ -230,9 +227,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     ticking = false;
     giveUpOverdue(now());
     replicas.findWaiting();
-    List<ReaderEffect> due = flowing ? List.of() : core.timePassed(now());
-    flowing = false;
-    return perform(due);
+    return perform(core.timePassed(now()));
   }
 
   private void giveUpOverdue(long now) {
@@ -279,7 +274,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       replicas.forget(forget.broker(), new PartitionId(topicId, partition));
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
       readFrom = topicId;
-      flowing = deliver.response().records().hasRemaining();
       recreated = false;
       ((Read) calls.remove().call())
           .result()
