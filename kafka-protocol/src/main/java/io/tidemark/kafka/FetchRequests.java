@@ -105,7 +105,7 @@ final class FetchRequests {
         .setRecords(
             fetched.regions().isEmpty()
                 ? MemoryRecords.readableRecords(fetched.records())
-                : new RegionRecords(fetched.regions(), fetched.sizeInBytes()));
+                : new RegionRecords(fetched.regions()));
     if (version < LEADER_VERSION) {
       return;
     }

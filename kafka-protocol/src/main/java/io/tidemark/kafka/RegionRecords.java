@@ -8,7 +8,12 @@ import org.apache.kafka.common.record.internal.DefaultRecordsSend;
 import org.apache.kafka.common.record.internal.TransferableRecords;
 
 /** Records that go from their files to the socket. */
-record RegionRecords(List<FileRegion> regions, int sizeInBytes) implements TransferableRecords {
+record RegionRecords(List<FileRegion> regions) implements TransferableRecords {
+  @Override
+  public int sizeInBytes() {
+    return FileRegion.bytesOf(regions);
+  }
+
   @Override
   public DefaultRecordsSend<RegionRecords> toSend() {
     return new DefaultRecordsSend<>(this);

@@ -67,6 +67,10 @@ abstract class BatchCollector implements EntrySource.Visitor {
     return sequenceNr < log.sequenceNr() && !isFull;
   }
 
+  boolean hasAnswer() {
+    return bytes > 0;
+  }
+
   /**
    * Returns false to end the answer before this batch.
    *
@@ -110,10 +114,10 @@ abstract class BatchCollector implements EntrySource.Visitor {
      */
     private static final int LEAST_AVERAGE = 12 << 10;
 
-    /** So many regions may have any size, as those of transaction markers. */
+    /** Allows for a few small regions, such as transaction markers. */
     private static final int SMALL_REGIONS = 4;
 
-    /** A copy would give the reader more than a shorter answer. */
+    /** If small events end an answer below this size, a full answer is copied instead. */
     private static final int LEAST_ANSWER = 256 << 10;
 
     private final List<FileRegion> found = new ArrayList<>();
@@ -144,10 +148,14 @@ abstract class BatchCollector implements EntrySource.Visitor {
       return true;
     }
 
+    @Override
+    boolean hasAnswer() {
+      return super.hasAnswer()
+          && (nextOffset >= limit || bytes >= Math.min(maxBytes / 2, LEAST_ANSWER));
+    }
+
     List<FileRegion> found() {
-      return nextOffset < limit && bytes < Math.min(maxBytes / 2, LEAST_ANSWER)
-          ? List.of()
-          : List.copyOf(found);
+      return hasAnswer() ? List.copyOf(found) : List.of();
     }
   }
 }

@@ -15,7 +15,7 @@ public final class BatchReader {
    * Number of recent reads whose end positions are kept, so that parallel readers can continue
    * there.
    */
-  private static final int MAX_ENDS = 32;
+  private static final int MAX_ENDS = 16;
 
   private final EntrySource source;
   private final String persistenceId;
@@ -71,7 +71,7 @@ public final class BatchReader {
     }
     long known = endedBefore(from, log);
     source.read(persistenceId, known >= place.from() ? known : narrow(log, place, from), collector);
-    if (collector.nextOffset > from) {
+    if (collector.hasAnswer()) {
       ended(collector.nextOffset, collector.nextSequenceNr);
     }
   }

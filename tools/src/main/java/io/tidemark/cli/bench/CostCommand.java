@@ -54,13 +54,6 @@ final class CostCommand implements Callable<Integer> {
       description = "Pairs before those (default: ${DEFAULT-VALUE}).")
   private int warmup = 30;
 
-  @Option(
-      names = "--producers",
-      paramLabel = "N",
-      description =
-          "How many write at the same time, each to all partitions (default: ${DEFAULT-VALUE}).")
-  private int producers = 1;
-
   @Override
   public Integer call() throws Exception {
     cluster.check();
@@ -68,13 +61,11 @@ final class CostCommand implements Callable<Integer> {
     cluster.require(
         List.of("metrics", "tls", "transactions").contains(feature),
         feature + "; allowed: metrics, tls, transactions");
-    cluster.require("--producers", producers, 1, 16);
     cluster.require("--pairs", pairs, 1, 1_000);
     cluster.require("--warmup", warmup, 0, 1_000);
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("feature", feature);
     parameters.put("pairs", pairs);
-    parameters.put("producers", producers);
     load.addTo(parameters);
     cluster.addTo(parameters);
     return Runs.execute(cluster, parameters, SETTINGS, this::measure);
@@ -146,21 +137,6 @@ final class CostCommand implements Callable<Integer> {
       return !commits ? 0 : isEarly(pair) ? 1 : COMMIT_NANOS;
     }
 
-    private Writer writer(int number, int pair, Tally tally) {
-      Room room =
-          commits && isEarly(pair)
-              ? new Room(64L * load.size(), load.size())
-              : load.room(producers);
-      var settings =
-          load.settings(bench.client()).withTransactionalId(commits ? "bench-" + number : "");
-      return new Writer(
-          new Writer.Target(Producer.create(settings), TOPIC, load.size(), commitNanos(pair)),
-          tally,
-          room,
-          Pace.asRoomAllows(room),
-          Writer.Key.NONE);
-    }
-
     private boolean isEarly(int pair) {
       return pair < -warmup / 2;
     }
@@ -170,8 +146,16 @@ final class CostCommand implements Callable<Integer> {
      */
     void turn(int pair) throws Exception {
       Tally tally = new Tally(load.partitions());
-      List<Writer> writers =
-          IntStream.range(0, producers).mapToObj(it -> writer(it, pair, tally)).toList();
+      Room room =
+          commits && isEarly(pair) ? new Room(64L * load.size(), load.size()) : load.room(1);
+      var settings = load.settings(bench.client()).withTransactionalId(commits ? "bench" : "");
+      Writer writer =
+          new Writer(
+              new Writer.Target(Producer.create(settings), TOPIC, load.size(), commitNanos(pair)),
+              tally,
+              room,
+              Pace.asRoomAllows(room),
+              Writer.Key.NONE);
       bench.pauseUntil(System.nanoTime() + RAMP_NANOS);
       tally.takeLatencies();
       long first = tally.acknowledged();
@@ -184,9 +168,7 @@ final class CostCommand implements Callable<Integer> {
       if (pair >= 0) {
         latencies.add(tally.takeLatencies());
       }
-      for (var stopped : writers.stream().map(Writer::stop).toList()) {
-        await(stopped);
-      }
+      await(writer.stop());
       if (tally.failed() > 0) {
         throw new IllegalStateException("a record failed: " + tally.firstFailure());
       }
