@@ -11,13 +11,13 @@ import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * Akka's logger for SLF4J, for {@code akka.loggers}. It logs two kinds of warning at DEBUG, because
- * an orderly stop causes them:
+ * Replaces Akka's {@code Slf4jLogger}. It lowers two kinds of warning to DEBUG, because an orderly
+ * stop causes them:
  *
  * <ul>
- *   <li>A connection to another node was closed or refused. The cluster and the controller still
- *       report a missing node.
- *   <li>Nobody confirms this node's exit, and all other members are leaving too.
+ *   <li>A connection to another node was closed or refused. Other log lines still report a node
+ *       that is down.
+ *   <li>A step of the shutdown timed out while no other member is up.
  * </ul>
  */
 public final class NodeLogger extends Slf4jLogger {

@@ -22,8 +22,8 @@ public interface EntrySource {
   }
 
   /**
-   * Visits the acknowledged events in order, from {@code fromSequenceNr} or the first one that is
-   * not deleted. Blocks on the disk.
+   * Visits the acknowledged events in order, starting at {@code fromSequenceNr}. Skips deleted
+   * events. Blocks on the disk.
    *
    * @throws IOException when the disk fails or an entry is damaged; the visitor has received the
    *     entries before it

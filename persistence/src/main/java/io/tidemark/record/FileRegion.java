@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Bytes of a file that never change. The kernel can send them to a socket without a copy.
  *
- * <p>A region does not keep its file. So a slow reader cannot hold back the space of deleted
+ * <p>A region does not keep its file open. So a slow reader cannot hold back the space of deleted
  * records.
  */
 public record FileRegion(Source file, long position, int bytes) {
@@ -30,10 +30,10 @@ public record FileRegion(Source file, long position, int bytes) {
   }
 
   /**
-   * Transfers regions in order, until the target is full.
+   * Sends the regions in order, and stops when the target accepts no more bytes.
    *
-   * @param skipped how many of their bytes the target has already
-   * @return the number of further bytes
+   * @param skipped the number of bytes that earlier calls have sent
+   * @return the number of bytes that this call has sent
    * @throws IOException also when a file was deleted or cut short
    */
   public static int transfer(List<FileRegion> regions, int skipped, Target target)

@@ -271,8 +271,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed, and will not restart by itself:"
-                  + " {}",
+              "Consumer of {} stopped because its stream failed, and will not restart by itself: {}",
               setup.subscription().text(),
               ended.failure().toString());
     }
@@ -363,8 +362,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
           new GroupFailure(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
               groupId,
-              "the stream does not accept the partitions that are assigned to it; run every"
-                  + " partition source"));
+              "the stream does not accept the partitions that are assigned to it; run every partition source"));
     }
     return feed;
   }

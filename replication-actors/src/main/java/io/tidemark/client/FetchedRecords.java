@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * The visible records of one answer. Each is decoded shortly before it is emitted, so an answer
- * that waits needs only the memory of its bytes. For one thread at a time.
+ * The records of one fetch, without markers and aborted records. They are decoded on demand, which
+ * saves memory while they wait. For one thread at a time.
  */
 final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> {
   private final String topic;

@@ -34,7 +34,7 @@ final class PartitionFeed {
   /**
    * The records of one fetch.
    *
-   * @param lastOffset of the answer, even if that record is hidden
+   * @param lastOffset the last fetched offset, which may be that of a marker or an aborted record
    * @param share accounts for the records' memory
    */
   record Fetched(

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  * @param manifest the serializer's manifest of the payload
  * @param eventManifest the event adapter's manifest
  * @param writerUuid identifies the incarnation of the persistent actor that wrote the entry
- * @param payload the serializer's bytes
+ * @param payload the serialized event; valid only until the next entry is read
  */
 public record StoredEntry(
     long sequenceNr,

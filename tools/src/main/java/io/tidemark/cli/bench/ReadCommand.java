@@ -47,9 +47,7 @@ final class ReadCommand implements Callable<Integer> {
 
   @Option(
       names = "--turns",
-      description =
-          "Measures once for each line of standard input, which names the source, and prints a line"
-              + " of JSON.")
+      description = "Reads source names from standard input. Measures each one, and prints JSON.")
   private boolean turns;
 
   @Override

@@ -81,8 +81,7 @@ public final class Plan {
   @Option(
       names = "--turns",
       description =
-          "For read: all clusters keep running, and take turns. As many runs as count come first,"
-              + " to warm up")
+          "For read: keeps the clusters running between runs, and adds warm-up runs")
   public boolean turns;
 
   @Option(

@@ -48,9 +48,8 @@ public final class Table {
     return part(
             measurements,
             "throughput",
-            "| size | partitions | flush | contestant | runs | records/s | MB/s | µs of CPU a"
-                + " record | Tidemark to it |\n"
-                + "|--:|--:|---|---|--:|--:|--:|--:|--:|\n")
+            "| size | partitions | flush | contestant | runs | records/s | MB/s | µs of CPU a record"
+                + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|\n")
         + part(
             measurements,
             "latency",
@@ -61,9 +60,7 @@ public final class Table {
         + part(
             measurements,
             "transactions",
-            "| size | partitions | flush | contestant | runs | commits/s | p50, ms | p99, ms |"
-                + " Tidemark to it | its p99 to it |\n"
-                + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n")
+            "| size | partitions | flush | contestant | runs | commits/s | p50, ms | p99, ms | Tidemark to it | its p99 to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n")
         + part(
             measurements,
             "read",
