@@ -8,10 +8,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -30,6 +34,15 @@ class OrderlyStopTest {
   @BeforeEach
   void readOnEachNode() {
     tidemark.createTopic("orders", 3);
+    // A new topic is in sync before its replicas run. An acknowledged record shows that they do.
+    var producer =
+        Producer.create(
+            ProducerSettings.create(tidemark.client(), Serializer.string(), Serializer.string()));
+    for (int partition = 0; partition < 3; partition++) {
+      TestNodes.await(producer.send(new ProducerRecord<>("orders", partition, "key", "value")));
+    }
+    TestNodes.await(producer.close());
+    tidemark.awaitInSync("orders");
     for (int id = 1; id <= 3; id++) {
       var settings =
           ConsumerSettings.create(
