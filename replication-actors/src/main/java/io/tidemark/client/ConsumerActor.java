@@ -112,7 +112,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Map<Integer, String> brokers = Map.of();
   private ConsumerHandle handle;
   private long nextToken;
+
+  /** Set by a stop or a shutdown, and when the consumer begins to leave its group. */
   private boolean stopping;
+
   private boolean awaitsCommits;
   private boolean over;
 
@@ -378,8 +381,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     try {
       setup.feeds().complete();
     } catch (IllegalStateException e) {
-      // The actor has already ended, perhaps just now.
-      stopping = true;
+      getContext().getLog().debug("The consumer's stream has already ended");
     }
   }
 
@@ -387,8 +389,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     try {
       setup.feeds().fail(failure);
     } catch (IllegalStateException e) {
-      // The actor has already ended, perhaps just now.
-      stopping = true;
+      // StreamEnded follows, and makes the consumer leave its group.
+      getContext().getLog().debug("The consumer's stream ended before this failure", failure);
     }
   }
 
