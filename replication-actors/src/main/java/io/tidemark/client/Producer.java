@@ -335,7 +335,10 @@ public final class Producer<K, V> {
         ErrorCode.INVALID_REQUEST, record.topic(), record.partition(), false, reason);
   }
 
-  /** Completes when all records that were sent before this call are acknowledged or have failed. */
+  /**
+   * Completes when all records that were sent before this call are acknowledged or have failed. For
+   * the records of a transaction, wait for its result instead: it may not have begun yet.
+   */
   public CompletionStage<Done> flush() {
     synchronized (topics) {
       CompletionStage<Void> flushed =

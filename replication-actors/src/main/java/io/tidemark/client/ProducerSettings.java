@@ -8,6 +8,7 @@ import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Compression;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.settings.SettingsReader;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
@@ -89,6 +90,11 @@ public final class ProducerSettings<K, V> {
     Objects.requireNonNull(keys, "keys");
     Objects.requireNonNull(values, "values");
     return new ProducerSettings<>(client, keys, values, config);
+  }
+
+  /** The same settings for records that are already serialized. */
+  ProducerSettings<ByteBuffer, ByteBuffer> forBytes() {
+    return create(client, config, Serializer.byteBuffer(), Serializer.byteBuffer());
   }
 
   private ProducerSettings<K, V> with(String name, Object value) {

@@ -70,6 +70,9 @@ public final class Transaction<K, V> {
    * Commits the offset of a consumed record with this transaction. If the transaction is not
    * committed, the record's source fails, so that its restart reads the record again.
    *
+   * <p>Call it first in the body. If the body throws before this call, the source continues, and a
+   * later commit skips the record.
+   *
    * @throws IllegalStateException when the transaction's body has ended
    */
   public synchronized void sendOffset(Transactional.PartitionOffset offset) {

@@ -2,13 +2,19 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.stream.ActorAttributes;
 import akka.stream.Materializer;
+import akka.stream.Supervision;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.serialization.RecordPart;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +30,9 @@ import java.util.concurrent.CompletionStage;
 public final class Transactional {
   /** A dead member's open transaction blocks its partitions for this long. */
   private static final int MAX_TIMEOUT_MS = 10_000;
+
+  /** Several transactions are in a flow at a time, so each gets a part of its buffer memory. */
+  private static final int BUFFER_PARTS = 4;
 
   private Transactional() {}
 
@@ -88,7 +97,8 @@ public final class Transactional {
 
   /**
    * Writes the envelopes in transactions, and emits each one after its commit. A transaction has
-   * the envelopes of one {@code eos-commit-interval}, at most {@code parallelism}.
+   * the envelopes of one {@code eos-commit-interval}, at most {@code parallelism}. It ends earlier
+   * when its records fill a quarter of {@code buffer-memory}.
    *
    * @param transactionalId see {@link ProducerSettings#withTransactionalId}
    */
@@ -101,11 +111,20 @@ public final class Transactional {
                 Duration.ofMillis(Math.min(MAX_TIMEOUT_MS, settings.transactionTimeoutMs())));
     return Flow.fromMaterializer(
             (materializer, attributes) -> {
-              Producer<K, V> producer = Producer.create(own);
+              Producer<ByteBuffer, ByteBuffer> producer = Producer.create(own.forBytes());
               return Flow.<Envelope<K, V>>create()
-                  .groupedWithin(own.parallelism(), own.commitInterval())
+                  .map(envelope -> Serialized.of(envelope, own))
+                  .groupedWeightedWithin(
+                      Math.max(1, own.bufferMemory() / BUFFER_PARTS),
+                      own.parallelism(),
+                      Serialized::bytes,
+                      own.commitInterval())
                   .mapAsync(1, envelopes -> commit(producer, envelopes, materializer))
                   .mapConcat(committed -> committed)
+                  .map(Serialized::envelope)
+                  // Resuming would commit the offsets of records that were not written.
+                  .addAttributes(
+                      ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
                   .watchTermination(
                       (notUsed, ended) -> ended.whenComplete((done, why) -> producer.close()));
             })
@@ -118,15 +137,38 @@ public final class Transactional {
     return flow(settings, transactionalId).toMat(Sink.ignore(), Keep.right());
   }
 
-  private static <K, V> CompletionStage<List<Envelope<K, V>>> commit(
-      Producer<K, V> producer, List<Envelope<K, V>> envelopes, Materializer materializer) {
-    CompletableFuture<List<Envelope<K, V>>> committed = new CompletableFuture<>();
+  /** An envelope with its records as bytes, so that its size is known while it waits. */
+  private record Serialized<K, V>(
+      Envelope<K, V> envelope, List<ProducerRecord<ByteBuffer, ByteBuffer>> records, long bytes) {
+
+    static <K, V> Serialized<K, V> of(Envelope<K, V> envelope, ProducerSettings<K, V> settings) {
+      List<ProducerRecord<ByteBuffer, ByteBuffer>> records = new ArrayList<>();
+      long bytes = 0;
+      for (ProducerRecord<K, V> it : envelope.records()) {
+        String topic = it.topic();
+        int partition = it.partition();
+        ByteBuffer key = RecordPart.KEY.serialize(settings.keys(), topic, partition, it.key());
+        ByteBuffer value =
+            RecordPart.VALUE.serialize(settings.values(), topic, partition, it.value());
+        records.add(
+            new ProducerRecord<>(topic, partition, it.timestamp(), key, value, it.headers()));
+        bytes += RecordBatchBuilder.bytesOfOne(key, value, it.headers());
+      }
+      return new Serialized<>(envelope, records, bytes);
+    }
+  }
+
+  private static <K, V> CompletionStage<List<Serialized<K, V>>> commit(
+      Producer<ByteBuffer, ByteBuffer> producer,
+      List<Serialized<K, V>> envelopes,
+      Materializer materializer) {
+    CompletableFuture<List<Serialized<K, V>>> committed = new CompletableFuture<>();
     producer
         .transactAsync(
             transaction -> {
-              envelopes.forEach(it -> transaction.sendOffset(it.partitionOffset()));
+              envelopes.forEach(it -> transaction.sendOffset(it.envelope().partitionOffset()));
               return Source.from(envelopes)
-                  .mapConcat(Envelope::records)
+                  .mapConcat(Serialized::records)
                   .mapAsync(1, record -> producer.sendWithRoom(record, transaction))
                   .run(materializer);
             })

@@ -7,8 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.Done;
 import akka.actor.typed.ActorSystem;
+import akka.stream.KillSwitches;
 import akka.stream.RestartSettings;
+import akka.stream.SharedKillSwitch;
+import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -185,5 +189,59 @@ class TransactionsExamplesTest {
     await(billing.take(orders.size()).run(system));
     assertEquals(orders, committed("invoices"));
     assertTrue(seen.get() > orders.size());
+  }
+
+  private void write(String topic, int records) {
+    await(
+        Source.range(1, records)
+            .map(it -> new ProducerRecord<String, String>(topic, 0, null, it.toString()))
+            .runWith(Producer.plainSink(producerSettings), system));
+  }
+
+  @Test
+  void a_transaction_of_a_flow_is_limited_in_bytes() {
+    TIDEMARK.createTopic("small", 1);
+    TIDEMARK.createTopic("large", 1);
+    write("small", 200);
+    ProducerRecord<String, String> large = new ProducerRecord<>("large", "x".repeat(100_000));
+
+    int takenBeforeTheFirstCommit =
+        await(
+            Transactional.source(
+                    consumerSettings.withGroupId("large"), Subscriptions.topics("small"))
+                .map(
+                    message -> {
+                      seen.incrementAndGet();
+                      return message.produce(large);
+                    })
+                .via(Transactional.flow(producerSettings.withBufferMemory(1 << 20), "large"))
+                .map(committed -> seen.get())
+                .runWith(Sink.head(), system));
+
+    assertTrue(takenBeforeTheFirstCommit <= 10, takenBeforeTheFirstCommit + " records");
+  }
+
+  @Test
+  void a_consumer_leaves_its_group_when_its_stream_has_failed_during_an_assignment() {
+    TIDEMARK.createTopic("assigned", 1);
+    SharedKillSwitch failure = KillSwitches.shared("failure");
+    CompletableFuture<Done> ended = new CompletableFuture<>();
+    var failing =
+        consumerSettings
+            .withGroupId("assigned")
+            .withListener(
+                event -> {
+                  failure.abort(new IllegalStateException("meant to fail"));
+                  await(ended);
+                });
+
+    var consumer =
+        Consumer.committablePartitionedSource(failing, Subscriptions.topics("assigned"))
+            .via(failure.flow())
+            .toMat(Sink.ignore(), Keep.both())
+            .run(system);
+    consumer.second().whenComplete((done, why) -> ended.complete(Done.getInstance()));
+
+    await(consumer.first().isShutdown());
   }
 }
