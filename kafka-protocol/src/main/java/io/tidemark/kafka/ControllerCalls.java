@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse.Failed;
@@ -52,7 +53,11 @@ final class ControllerCalls {
     if (pauses == 0 || isVisible.test(broker.image())) {
       result.complete(ApiError.NONE);
     } else {
-      broker.await(Map.of(), PAUSE, nothing -> await(isVisible, pauses - 1, result));
+      broker.await(
+          Map.of(),
+          IsolationLevel.READ_UNCOMMITTED,
+          PAUSE,
+          nothing -> await(isVisible, pauses - 1, result));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.kafka.FetchRequests.PartitionFetch;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
@@ -32,6 +33,7 @@ final class FetchRound {
   private final Caller caller;
   private final FetchRequestData request;
   private final short version;
+  private final IsolationLevel isolation;
   private final List<PartitionFetch> fetches;
   private final Runnable done;
   private final int maxBytes;
@@ -55,6 +57,7 @@ final class FetchRound {
     this.caller = caller;
     this.request = request.data();
     this.version = request.version();
+    this.isolation = FetchRequests.isolationOf(this.request.isolationLevel());
     this.fetches = fetches;
     this.done = done;
     this.maxBytes = Math.min(request.maxBytes(), MAX_RESPONSE_BYTES);
@@ -106,11 +109,15 @@ final class FetchRound {
   private void awaitMore() {
     Map<PartitionId, Long> beyond = new HashMap<>();
     for (PartitionFetch fetch : fetches) {
-      long known = fetch.response().highWatermark();
+      long known =
+          isolation == IsolationLevel.READ_COMMITTED
+              ? fetch.response().lastStableOffset()
+              : fetch.response().highWatermark();
       beyond.put(fetch.id(), Math.max(fetch.asked().fetchOffset(), known));
     }
     broker.await(
         beyond,
+        isolation,
         Duration.ofMillis(leftMs()),
         ready ->
             then(
@@ -152,7 +159,7 @@ final class FetchRound {
             Math.max(1, largest),
             -1,
             request.rackId(),
-            FetchRequests.isolationOf(request.isolationLevel()),
+            isolation,
             true),
         fetched -> {
           FetchRequests.put(fetched, version, fetch.response());

@@ -3,6 +3,7 @@ package io.tidemark.kafka;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
@@ -47,7 +48,7 @@ final class GroupCalls {
   }
 
   void after(Duration pause, Runnable action) {
-    broker.await(Map.of(), pause, nothing -> action.run());
+    broker.await(Map.of(), IsolationLevel.READ_UNCOMMITTED, pause, nothing -> action.run());
   }
 
   /** Ask it before a change of {@link Members} that the coordinator has not agreed to. */

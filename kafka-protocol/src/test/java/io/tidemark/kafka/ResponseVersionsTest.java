@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.BrokerStatus;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.Access;
@@ -94,7 +95,10 @@ class ResponseVersionsTest {
 
     @Override
     public void await(
-        Map<PartitionId, Long> beyond, Duration limit, Consumer<Optional<PartitionId>> ready) {
+        Map<PartitionId, Long> beyond,
+        IsolationLevel isolation,
+        Duration limit,
+        Consumer<Optional<PartitionId>> ready) {
       ready.accept(Optional.empty());
     }
 

@@ -3,8 +3,11 @@ package io.tidemark.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.request.RequestCount;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +22,7 @@ import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -194,5 +198,45 @@ class TransactionalClientTest {
         assertThrows(
                 ExecutionException.class, admin.describeTransactions(List.of("none")).all()::get)
             .getCause());
+  }
+
+  @Test
+  void records_of_an_open_transaction_do_not_wake_a_fetch_of_committed_records() throws Exception {
+    KIT.createTopic("open", 2);
+    try (var producer = producer("open");
+        var consumer =
+            Clients.consumer(
+                PORT,
+                "isolation.level",
+                "read_committed",
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                "20000")) {
+      consumer.assign(List.of(new TopicPartition("open", 0), new TopicPartition("open", 1)));
+      begin(producer, "open", "first");
+      producer.commitTransaction();
+      // The client sends its next fetch before it returns these records.
+      readTo(consumer, "first");
+      long before = fetches();
+
+      begin(producer, "open", "second");
+      for (int i = 0; i < 100; i++) {
+        producer.send(new ProducerRecord<>("open", 0, null, "record " + i)).get();
+      }
+      long whileOpen = fetches() - before;
+      producer.commitTransaction();
+
+      assertEquals(101, readTo(consumer, "record 99").size());
+      assertTrue(whileOpen < 20, whileOpen + " fetches");
+      consumer.close(CloseOptions.timeout(Duration.ZERO));
+    }
+  }
+
+  private static long fetches() {
+    return Tidemark.get(KIT.node(1)).requests().stream()
+        .filter(it -> it.request().equals("Fetch"))
+        .mapToLong(RequestCount::answered)
+        .sum();
   }
 }

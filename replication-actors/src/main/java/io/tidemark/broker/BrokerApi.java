@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
@@ -46,11 +47,16 @@ public interface BrokerApi {
    * records.
    *
    * @param beyond the next offset to read, by partition
+   * @param isolation with READ_COMMITTED, records of open transactions do not end the wait
    * @param limit maximum time to wait
    * @param ready called once, with a partition that has new records or a new leader; with an empty
    *     value when the time is up
    */
-  void await(Map<PartitionId, Long> beyond, Duration limit, Consumer<Optional<PartitionId>> ready);
+  void await(
+      Map<PartitionId, Long> beyond,
+      IsolationLevel isolation,
+      Duration limit,
+      Consumer<Optional<PartitionId>> ready);
 
   /**
    * Sends a request to a group's coordinator on this broker. The coordinator is the leader of the

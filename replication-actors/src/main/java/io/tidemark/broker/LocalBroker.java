@@ -1,10 +1,12 @@
 package io.tidemark.broker;
 
+import akka.actor.Cancellable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.Topic;
 import io.tidemark.protocol.Access;
@@ -78,23 +80,35 @@ public final class LocalBroker implements BrokerApi {
 
   @Override
   public void await(
-      Map<PartitionId, Long> beyond, Duration limit, Consumer<Optional<PartitionId>> ready) {
+      Map<PartitionId, Long> beyond,
+      IsolationLevel isolation,
+      Duration limit,
+      Consumer<Optional<PartitionId>> ready) {
     AtomicBoolean isOver = new AtomicBoolean();
     Consumer<Optional<PartitionId>> woken = guarded(ready);
-    system
-        .scheduler()
-        .scheduleOnce(
-            limit,
-            () -> once(isOver, () -> woken.accept(Optional.empty())),
-            system.executionContext());
+    Cancellable timer =
+        system
+            .scheduler()
+            .scheduleOnce(
+                limit,
+                () -> once(isOver, () -> woken.accept(Optional.empty())),
+                system.executionContext());
     beyond.forEach(
         (partition, offset) -> {
-          Runnable wake = () -> once(isOver, () -> woken.accept(Optional.of(partition)));
+          Runnable wake =
+              () ->
+                  once(
+                      isOver,
+                      () -> {
+                        // Until its time, the timer would keep the caller's answer in memory.
+                        timer.cancel();
+                        woken.accept(Optional.of(partition));
+                      });
           ActorRef<ReplicaMessage> replica = replicas.find(partition);
           if (replica == null) {
             wake.run();
           } else {
-            replica.tell(new AwaitRecords(offset, wakeUp(isOver, wake)));
+            replica.tell(new AwaitRecords(offset, isolation, wakeUp(isOver, wake)));
           }
         });
   }

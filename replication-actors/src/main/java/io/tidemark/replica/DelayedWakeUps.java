@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.IsolationLevel;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,34 +16,45 @@ public final class DelayedWakeUps {
     boolean isOver();
   }
 
-  private record Waiting(long beyond, WakeUp wakeUp) {}
+  private record Waiting(long beyond, IsolationLevel isolation, WakeUp wakeUp) {}
 
+  private final ReplicaCore core;
   private List<Waiting> waiting = new ArrayList<>();
+
+  DelayedWakeUps(ReplicaCore core) {
+    this.core = core;
+  }
 
   /**
    * Adds a caller, and removes those that another replica has already notified. So the list stays
    * short.
    */
-  void add(long beyond, WakeUp wakeUp, long highWatermark) {
+  void add(long beyond, IsolationLevel isolation, WakeUp wakeUp) {
     waiting.removeIf(each -> each.wakeUp().isOver());
-    if (highWatermark > beyond) {
+    if (readableEnd(isolation) > beyond) {
       wakeUp.wake();
     } else {
-      waiting.add(new Waiting(beyond, wakeUp));
+      waiting.add(new Waiting(beyond, isolation, wakeUp));
     }
   }
 
-  void advanced(long highWatermark) {
+  void advanced() {
     if (!waiting.isEmpty()) {
       waiting.removeIf(
           each -> {
-            boolean isDue = highWatermark > each.beyond();
+            boolean isDue = readableEnd(each.isolation()) > each.beyond();
             if (isDue) {
               each.wakeUp().wake();
             }
             return isDue;
           });
     }
+  }
+
+  private long readableEnd(IsolationLevel isolation) {
+    return isolation == IsolationLevel.READ_COMMITTED && core.log() != null
+        ? core.log().lastStableOffset(core.highWatermark())
+        : core.highWatermark();
   }
 
   void all() {

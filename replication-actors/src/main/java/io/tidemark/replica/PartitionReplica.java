@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
@@ -73,10 +74,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   /**
-   * Runs {@code ready} when there are records after this offset, or when the replica's role has
-   * changed. Does not run it when the replica stops first.
+   * Runs {@code ready} when there are readable records after this offset, or when the replica's
+   * role has changed. Does not run it when the replica stops first.
    */
-  public record AwaitRecords(long beyond, DelayedWakeUps.WakeUp ready)
+  public record AwaitRecords(long beyond, IsolationLevel isolation, DelayedWakeUps.WakeUp ready)
       implements ReplicaMessage.Local {}
 
   /** Stops the replica normally. */
@@ -129,7 +130,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final ReadAnswers reads;
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
-  private final DelayedWakeUps wakeUps = new DelayedWakeUps();
+  private final DelayedWakeUps wakeUps;
   private final ActorRef<BrokerMessage.ControllerAnswered> controllerAnswers;
   private long unansweredFetch = -1;
   private int unansweredLeader;
@@ -146,6 +147,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.partition = partition;
     this.timers = timers;
     this.core = new ReplicaCore(node.self(), partition, node.settings(), node.throttle());
+    this.wakeUps = new DelayedWakeUps(core);
     this.channels = DataChannels.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
     this.peers = new Peers(partition, node.locator(), context.getSelf(), channels);
@@ -231,7 +233,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onAwaitRecords(AwaitRecords await) {
-    wakeUps.add(await.beyond(), await.ready(), core.highWatermark());
+    wakeUps.add(await.beyond(), await.isolation(), await.ready());
     return this;
   }
 
@@ -399,7 +401,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       perform(effect);
     }
     deadline.schedule(core.nextDeadline(now), now);
-    wakeUps.advanced(core.highWatermark());
+    wakeUps.advanced();
     offsets.update(core);
     return this;
   }

@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.broker.LocalBroker;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
@@ -140,7 +141,7 @@ class LocalBrokerTest {
 
   private CompletableFuture<Optional<PartitionId>> await(PartitionId partition, Duration limit) {
     CompletableFuture<Optional<PartitionId>> ready = new CompletableFuture<>();
-    broker.await(Map.of(partition, 0L), limit, ready::complete);
+    broker.await(Map.of(partition, 0L), IsolationLevel.READ_UNCOMMITTED, limit, ready::complete);
     return ready;
   }
 
