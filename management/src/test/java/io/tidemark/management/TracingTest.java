@@ -104,6 +104,7 @@ class TracingTest {
             "orders",
             0,
             0,
+            1,
             0,
             0,
             "",

@@ -31,8 +31,9 @@ import scala.Option;
  * partition away.
  *
  * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3}.
- * Its key is the partition's name. The epoch shows after a restart whether an unclean leader
- * election has replaced records that the projection had processed (KIP-320).
+ * The offset also covers the transaction markers that directly follow the record. Its key is the
+ * partition's name. The epoch shows after a restart whether an unclean leader election has replaced
+ * records that the projection had processed (KIP-320).
  *
  * <p>A projection without a stored offset starts at the earliest record. {@code offset-reset} has
  * no effect: a read model with a gap, or with records counted twice, would not be noticed later.
@@ -103,7 +104,7 @@ public final class TidemarkSourceProvider<K, V>
   public MergeableOffset<String> extractOffset(ConsumerRecord<K, V> record) {
     return offset(
         new TopicPartition(record.topic(), record.partition()),
-        record.offset(),
+        record.nextOffset() - 1,
         record.leaderEpoch());
   }
 

@@ -272,4 +272,20 @@ class TidemarkSourceProviderTest {
 
     assertEquals(record.timestamp(), provider("timed").extractCreationTime(record));
   }
+
+  @Test
+  void a_deleted_transaction_marker_is_no_gap() throws Exception {
+    TIDEMARK.createTopic("marked", 1);
+    Producer<String, String> producer =
+        Producer.create(
+            ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string())
+                .withTransactionalId("marked"));
+    await(producer.transact(tx -> tx.send(new ProducerRecord<>("marked", "first"))));
+    await(producer.transact(tx -> tx.send(new ProducerRecord<>("marked", "second"))));
+    var stored = provider("marked").extractOffset(read("marked", Optional.empty()));
+
+    await(TIDEMARK.client().admin().deleteRecords("marked", 0, 2));
+
+    assertEquals("second", read("marked", Optional.of(stored)).value());
+  }
 }

@@ -8,11 +8,14 @@ import java.util.concurrent.CompletionStage;
 /** The position after a record. After committing it, the group continues there. */
 public final class CommittableOffset implements Committable {
   private final TopicPartition partition;
+  private final long offset;
   private final CommittedOffset next;
   private final ConsumerHandle consumer;
 
-  CommittableOffset(TopicPartition partition, CommittedOffset next, ConsumerHandle consumer) {
+  CommittableOffset(
+      TopicPartition partition, long offset, CommittedOffset next, ConsumerHandle consumer) {
     this.partition = partition;
+    this.offset = offset;
     this.next = next;
     this.consumer = consumer;
   }
@@ -23,7 +26,7 @@ public final class CommittableOffset implements Committable {
 
   /** The record's offset. */
   public long offset() {
-    return next.offset() - 1;
+    return offset;
   }
 
   CommittedOffset next() {

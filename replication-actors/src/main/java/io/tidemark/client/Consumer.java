@@ -119,6 +119,7 @@ public final class Consumer {
         r.topic(),
         r.partition(),
         r.offset(),
+        r.nextOffset(),
         r.leaderEpoch(),
         r.timestamp(),
         RecordPart.KEY.deserialize(settings.keys(), r.topic(), r.partition(), r.offset(), r.key()),

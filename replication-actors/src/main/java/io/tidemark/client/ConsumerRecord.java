@@ -6,6 +6,8 @@ import java.util.List;
 /**
  * A committed record.
  *
+ * @param nextOffset where to continue after this record. It is {@code offset + 1}, or higher if
+ *     markers or aborted records follow in the same fetch (KIP-1094)
  * @param leaderEpoch the leader epoch in which the record was written
  * @param timestamp milliseconds since the epoch
  * @param key null for none
@@ -15,6 +17,7 @@ public record ConsumerRecord<K, V>(
     String topic,
     int partition,
     long offset,
+    long nextOffset,
     int leaderEpoch,
     long timestamp,
     K key,

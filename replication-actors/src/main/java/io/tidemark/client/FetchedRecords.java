@@ -20,9 +20,21 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   private final int partition;
   private final long from;
   private final long until;
-  private final Iterator<RecordBatch> batches;
+  private final List<RecordBatch> all;
+  private final List<RecordBatch> visible;
+
+  /** The indexes of the next batch in both lists. */
+  private int nextOfAll;
+
+  private int nextVisible;
   private RecordReader reader;
   private int leaderEpoch;
+
+  /** The offset after the current batch. */
+  private long batchEnd;
+
+  /** The offset after the hidden batches that follow it. */
+  private long hiddenEnd;
 
   /** Null until {@link #hasNext} has found it. */
   private ConsumerRecord<ByteBuffer, ByteBuffer> next;
@@ -32,24 +44,22 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * are left out.
    */
   FetchedRecords(String topic, int partition, FetchResponse response, long from, long until) {
-    List<RecordBatch> all = RecordBatches.list(response.records());
+    this.all = RecordBatches.list(response.records());
     all.forEach(RecordBatch::validate);
     this.topic = topic;
     this.partition = partition;
     this.from = from;
     this.until = Math.min(until, response.highWatermark());
-    this.batches = AbortedRecords.drop(all, response.abortedTransactions()).iterator();
+    this.visible = AbortedRecords.drop(all, response.abortedTransactions());
   }
 
   @Override
   public boolean hasNext() {
     while (next == null) {
       if (reader != null && reader.next()) {
-        next = visible(reader.record());
-      } else if (batches.hasNext()) {
-        RecordBatch batch = batches.next();
-        reader = batch.reader();
-        leaderEpoch = batch.leaderEpoch();
+        next = inRange(reader.record());
+      } else if (nextVisible < visible.size()) {
+        openNextBatch();
       } else {
         return false;
       }
@@ -57,13 +67,29 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     return true;
   }
 
-  private ConsumerRecord<ByteBuffer, ByteBuffer> visible(Record record) {
+  private void openNextBatch() {
+    RecordBatch batch = visible.get(nextVisible++);
+    RecordBatch following = nextVisible < visible.size() ? visible.get(nextVisible) : null;
+    reader = batch.reader();
+    leaderEpoch = batch.leaderEpoch();
+    batchEnd = batch.nextOffset();
+    for (; nextOfAll < all.size() && all.get(nextOfAll) != following; nextOfAll++) {
+      // A position is stored with its record's epoch. Beyond that epoch it would look truncated.
+      if (all.get(nextOfAll).leaderEpoch() == leaderEpoch) {
+        hiddenEnd = Math.min(until, all.get(nextOfAll).nextOffset());
+      }
+    }
+  }
+
+  private ConsumerRecord<ByteBuffer, ByteBuffer> inRange(Record record) {
+    long after = record.offset() + 1;
     return record.offset() < from || record.offset() >= until
         ? null
         : new ConsumerRecord<>(
             topic,
             partition,
             record.offset(),
+            after == batchEnd ? hiddenEnd : after,
             leaderEpoch,
             record.timestamp(),
             record.key(),

@@ -128,12 +128,15 @@ final class PartitionFeed {
   boolean mayEmit(ConsumerRecord<?, ?> record) {
     Place before = emitted.get();
     return before != STOPPED
-        && emitted.compareAndSet(before, new Place(record.offset() + 1, record.leaderEpoch()));
+        && emitted.compareAndSet(before, new Place(record.nextOffset(), record.leaderEpoch()));
   }
 
   CommittableOffset committable(ConsumerRecord<?, ?> record) {
     return new CommittableOffset(
-        partition, new CommittedOffset(id, record.offset() + 1, record.leaderEpoch()), consumer);
+        partition,
+        record.offset(),
+        new CommittedOffset(id, record.nextOffset(), record.leaderEpoch()),
+        consumer);
   }
 
   Source<Fetched, NotUsed> source() {

@@ -57,7 +57,7 @@ class CommitterTest {
 
   private CommittableOffset read(int partition, long offset) {
     return new CommittableOffset(
-        new TopicPartition("orders", partition), behind(partition, offset), handle);
+        new TopicPartition("orders", partition), offset, behind(partition, offset), handle);
   }
 
   @Test

@@ -60,7 +60,7 @@ class HandOverTest {
               .mapToObj(
                   offset ->
                       new ConsumerRecord<ByteBuffer, ByteBuffer>(
-                          "orders", 0, offset, EPOCH, 0, null, null, List.of()))
+                          "orders", 0, offset, offset + 1, EPOCH, 0, null, null, List.of()))
               .toList();
       SinkQueueWithCancel<Long> emitted =
           Source.single(new PartitionFeed.Fetched(feed, fetched.iterator(), 0, memory.open()))
