@@ -149,6 +149,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
     // The other contestants count each commit as one record.
     return Measurement.parse(json.replace("commitsPerSecond", "recordsPerSecond"))
         .with("contestant", contestant)
+        .with("flush", plan.flush.toString())
         .with("workload", plan.workload.toString());
   }
 
@@ -177,7 +178,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
                 plan.workload.toString(),
                 "--size=" + plan.size,
                 "--partitions=" + plan.partitions,
-                "--flush=" + plan.flush,
+                "--flush=" + (plan.flush == Plan.Flush.OS ? "os" : "each-commit"),
                 "--seconds=" + plan.seconds,
                 "--warmup=" + plan.warmUp,
                 "--batch=" + Plan.BATCH_BYTES,

@@ -29,7 +29,9 @@ public final class Plan {
     /** It is in the operating system's cache. */
     OS("os"),
     /** It was flushed to the disk. */
-    EACH_COMMIT("each-commit");
+    EACH_COMMIT("each-commit"),
+    /** For transactions: Tidemark flushes each commit, and Kafka does not. */
+    DEFAULTS("defaults");
 
     private final String name;
 
@@ -106,6 +108,9 @@ public final class Plan {
   void check() {
     if (turns && workload != Workload.READ) {
       throw new IllegalArgumentException("--turns works only with the workload read");
+    }
+    if (flush == Flush.DEFAULTS && workload != Workload.TRANSACTIONS) {
+      throw new IllegalArgumentException("--flush defaults works only with transactions");
     }
     requireWithin("--size", size, 1, 1 << 20);
     requireWithin("--partitions", partitions, 1, 1024);
