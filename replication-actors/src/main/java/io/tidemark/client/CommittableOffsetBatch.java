@@ -11,49 +11,55 @@ import java.util.concurrent.CompletionStage;
 
 /** The highest offset of each partition, from one or several consumers. */
 public final class CommittableOffsetBatch implements Committable {
-  private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest = new HashMap<>();
+  private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest;
   private final int size;
 
-  private CommittableOffsetBatch(int size) {
-    this.size = size;
-  }
-
-  private void add(CommittableOffset offset) {
-    if (offset != null) {
-      add(offset.consumer(), offset.next());
-    }
-  }
-
-  private void add(ConsumerHandle consumer, CommittedOffset next) {
-    furthest
-        .computeIfAbsent(consumer, key -> new HashMap<>())
-        .merge(next.partition(), next, CommittedOffset::further);
+  private CommittableOffsetBatch(Builder builder) {
+    this.furthest = builder.furthest;
+    this.size = builder.size;
   }
 
   public static CommittableOffsetBatch of(List<CommittableOffset> offsets) {
-    CommittableOffsetBatch batch = new CommittableOffsetBatch(offsets.size());
-    CommittableOffset furthest = null;
-    // Many of one partition usually follow each other: only their furthest is looked up.
-    for (CommittableOffset offset : offsets) {
-      if (furthest == null || !offset.isOfSamePartition(furthest)) {
-        batch.add(furthest);
-        furthest = offset;
-      } else if (offset.next().isBeyond(furthest.next())) {
-        furthest = offset;
-      }
-    }
-    batch.add(furthest);
-    return batch;
+    Builder batch = new Builder();
+    offsets.forEach(batch::add);
+    return batch.build();
   }
 
-  /** Combines two batches. */
-  CommittableOffsetBatch and(CommittableOffsetBatch other) {
-    CommittableOffsetBatch both = new CommittableOffsetBatch(size + other.size);
-    for (CommittableOffsetBatch each : List.of(this, other)) {
-      each.furthest.forEach(
-          (consumer, offsets) -> offsets.values().forEach(next -> both.add(consumer, next)));
+  /** Gathers the offsets of one batch. */
+  static final class Builder {
+    private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> furthest = new HashMap<>();
+    private int size;
+
+    /** Offsets of one partition usually follow each other, so only their furthest is looked up. */
+    private CommittableOffset furthestOfRun;
+
+    void add(CommittableOffset offset) {
+      size++;
+      if (furthestOfRun == null || !offset.isOfSamePartition(furthestOfRun)) {
+        endRun();
+        furthestOfRun = offset;
+      } else if (offset.next().isBeyond(furthestOfRun.next())) {
+        furthestOfRun = offset;
+      }
     }
-    return both;
+
+    private void endRun() {
+      if (furthestOfRun != null) {
+        CommittedOffset next = furthestOfRun.next();
+        furthest
+            .computeIfAbsent(furthestOfRun.consumer(), key -> new HashMap<>())
+            .merge(next.partition(), next, CommittedOffset::further);
+      }
+    }
+
+    int size() {
+      return size;
+    }
+
+    CommittableOffsetBatch build() {
+      endRun();
+      return new CommittableOffsetBatch(this);
+    }
   }
 
   /** Number of offsets that were combined in this batch. */

@@ -5,7 +5,6 @@ import akka.NotUsed;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
-import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -14,22 +13,13 @@ import java.util.concurrent.CompletionStage;
  * committed offset are read again.
  */
 public final class Committer {
-  /** While a commit is in progress, up to this many times {@code max-batch} offsets may wait. */
-  private static final int MAX_WAITING = 100;
-
-  /** A commit costs the nodes as much as thousands of records that are read. */
-  private static final Duration BETWEEN_COMMITS = Duration.ofMillis(20);
-
   private Committer() {}
 
   /** Emits each batch after it is committed. */
   public static Flow<CommittableOffset, CommittableOffsetBatch, NotUsed> batchFlow(
       CommitterSettings settings) {
     return Flow.<CommittableOffset>create()
-        .groupedWithin(settings.maxBatch(), settings.maxInterval())
-        .map(CommittableOffsetBatch::of)
-        .batch(MAX_WAITING, batch -> batch, CommittableOffsetBatch::and)
-        .throttle(1, BETWEEN_COMMITS)
+        .via(new CommitBatcher(settings))
         .mapAsync(1, batch -> batch.commit().thenApply(done -> batch));
   }
 

@@ -11,6 +11,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.serialization.Deserializer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -89,5 +90,44 @@ class CommitterTest {
 
     var commit = consumer.expectMessageClass(ConsumerActor.Commit.class);
     assertEquals(Set.of(behind(0, 5), behind(1, 8)), Set.copyOf(commit.offsets()));
+  }
+
+  @Test
+  void a_slow_commit_stops_the_stream_at_a_hundred_times_max_batch() throws Exception {
+    CompletableFuture<Void> isFull = new CompletableFuture<>();
+    var sizes =
+        Source.range(1, 250)
+            .map(
+                offset -> {
+                  if (offset == 202) {
+                    isFull.complete(null);
+                  }
+                  return read(0, offset);
+                })
+            .via(Committer.batchFlow(CommitterSettings.create(client).withMaxBatch(2)))
+            .map(CommittableOffsetBatch::size)
+            .runWith(Sink.seq(), kit.system());
+
+    get(isFull);
+    for (int commit = 0; commit < 2; commit++) {
+      consumer.expectMessageClass(ConsumerActor.Commit.class).result().complete(Done.getInstance());
+    }
+    var last = consumer.expectMessageClass(ConsumerActor.Commit.class);
+    last.result().complete(Done.getInstance());
+
+    assertEquals(List.of(behind(0, 250)), last.offsets());
+    assertEquals(List.of(2, 200, 48), get(sizes));
+  }
+
+  @Test
+  void a_batch_that_stays_small_is_committed_after_max_interval() {
+    Source.single(read(0, 7))
+        .concat(Source.never())
+        .runWith(
+            Committer.sink(CommitterSettings.create(client).withMaxInterval(Duration.ofMillis(10))),
+            kit.system());
+
+    assertEquals(
+        List.of(behind(0, 7)), consumer.expectMessageClass(ConsumerActor.Commit.class).offsets());
   }
 }

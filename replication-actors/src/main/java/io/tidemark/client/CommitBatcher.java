@@ -1,0 +1,126 @@
+package io.tidemark.client;
+
+import akka.stream.Attributes;
+import akka.stream.FlowShape;
+import akka.stream.Inlet;
+import akka.stream.Outlet;
+import akka.stream.stage.AbstractInOutHandler;
+import akka.stream.stage.GraphStage;
+import akka.stream.stage.GraphStageLogic;
+import akka.stream.stage.TimerGraphStageLogic;
+import java.time.Duration;
+
+/**
+ * Decides when offsets are committed. A batch is due after {@code max-batch} offsets or {@code
+ * max-interval}. It keeps growing while it waits for the previous commit and for a short pause.
+ *
+ * <p>Invariant: a batch never has more than {@link #MAX_GROWTH} times {@code max-batch} offsets. A
+ * batch of that size skips the pause, so the pause does not limit the stream's rate.
+ */
+final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, CommittableOffsetBatch>> {
+  private static final int MAX_GROWTH = 100;
+
+  /** A commit costs the nodes as much as thousands of records that are read. */
+  private static final Duration BETWEEN_COMMITS = Duration.ofMillis(20);
+
+  private enum Timer {
+    INTERVAL,
+    PAUSE
+  }
+
+  private final Inlet<CommittableOffset> in = Inlet.create("CommitBatcher.in");
+  private final Outlet<CommittableOffsetBatch> out = Outlet.create("CommitBatcher.out");
+  private final int dueSize;
+  private final int fullSize;
+  private final Duration interval;
+
+  CommitBatcher(CommitterSettings settings) {
+    this.dueSize = settings.maxBatch();
+    this.fullSize = MAX_GROWTH * dueSize;
+    this.interval = settings.maxInterval();
+  }
+
+  @Override
+  public FlowShape<CommittableOffset, CommittableOffsetBatch> shape() {
+    return FlowShape.of(in, out);
+  }
+
+  @Override
+  public GraphStageLogic createLogic(Attributes attributes) {
+    return new Logic();
+  }
+
+  private final class Logic extends TimerGraphStageLogic {
+    private CommittableOffsetBatch.Builder batch = new CommittableOffsetBatch.Builder();
+    private boolean isDue;
+
+    Logic() {
+      super(CommitBatcher.this.shape());
+      setHandlers(
+          in,
+          out,
+          new AbstractInOutHandler() {
+            @Override
+            public void onPush() {
+              add(grab(in));
+            }
+
+            @Override
+            public void onPull() {
+              pushIfDue();
+            }
+
+            @Override
+            public void onUpstreamFinish() {
+              if (batch.size() > 0) {
+                emit(out, batch.build());
+              }
+              isDue = false;
+              cancelTimer(Timer.INTERVAL);
+              complete(out);
+            }
+          });
+    }
+
+    @Override
+    public void preStart() {
+      pull(in);
+    }
+
+    private void add(CommittableOffset offset) {
+      batch.add(offset);
+      int size = batch.size();
+      if (size == 1) {
+        scheduleOnce(Timer.INTERVAL, interval);
+      }
+      if (size < fullSize) {
+        pull(in);
+      }
+      if (size == dueSize || size == fullSize) {
+        isDue = true;
+        pushIfDue();
+      }
+    }
+
+    @Override
+    public void onTimer(Object timer) {
+      isDue |= timer == Timer.INTERVAL;
+      pushIfDue();
+    }
+
+    private void pushIfDue() {
+      boolean isFull = batch.size() == fullSize;
+      if (!isDue || !isAvailable(out) || isTimerActive(Timer.PAUSE) && !isFull) {
+        return;
+      }
+      push(out, batch.build());
+      batch = new CommittableOffsetBatch.Builder();
+      isDue = false;
+      cancelTimer(Timer.INTERVAL);
+      scheduleOnce(Timer.PAUSE, BETWEEN_COMMITS);
+      if (isFull) {
+        pull(in);
+      }
+    }
+  }
+}
