@@ -97,13 +97,30 @@ public final class RecordReader {
 
   /** The current record. */
   public Record record() {
-    long timestamp = logAppendTime ? baseTimestamp : baseTimestamp + timestampDelta;
-    return new Record(
-        baseOffset + offsetDelta,
-        timestamp,
-        view(keyAt, keyLength),
-        view(valueAt, valueLength),
-        headerCount == 0 ? List.of() : headers());
+    return new Record(offset(), timestamp(), key(), value(), headers());
+  }
+
+  public long offset() {
+    return baseOffset + offsetDelta;
+  }
+
+  /** In milliseconds since the epoch. */
+  public long timestamp() {
+    return logAppendTime ? baseTimestamp : baseTimestamp + timestampDelta;
+  }
+
+  /** A new read-only view of the current key; null when it is absent. */
+  public ByteBuffer key() {
+    return view(keyAt, keyLength);
+  }
+
+  /** A new read-only view of the current value; null when it is absent. */
+  public ByteBuffer value() {
+    return view(valueAt, valueLength);
+  }
+
+  public List<Header> headers() {
+    return headerCount == 0 ? List.of() : readHeaders();
   }
 
   private void checkHeaders(int recordEnd) {
@@ -121,7 +138,7 @@ public final class RecordReader {
   }
 
   /** Reads the headers that {@link #checkHeaders} has checked, up to the same position. */
-  private List<Header> headers() {
+  private List<Header> readHeaders() {
     List<Header> headers = new ArrayList<>(headerCount);
     int after = position;
     position = headersAt;

@@ -7,8 +7,6 @@ import akka.japi.Pair;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.Commits;
-import io.tidemark.serialization.RecordPart;
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -75,7 +73,7 @@ public final class Consumer {
       ConsumerSettings<K, V> settings, Subscription subscription) {
     return feeds(settings, subscription, Commits.NONE)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
-        .via(new HandOver<>(settings, (feed, record) -> typed(settings, record)));
+        .via(new HandOver<>(settings, (feed, record) -> record));
   }
 
   /**
@@ -105,27 +103,10 @@ public final class Consumer {
         .map(feed -> Pair.create(feed.partition(), feed.source().via(committable(settings))));
   }
 
-  private static <K, V> HandOver<CommittableMessage<K, V>> committable(
+  private static <K, V> HandOver<K, V, CommittableMessage<K, V>> committable(
       ConsumerSettings<K, V> settings) {
     return new HandOver<>(
-        settings,
-        (feed, record) ->
-            new CommittableMessage<>(typed(settings, record), feed.committable(record)));
-  }
-
-  private static <K, V> ConsumerRecord<K, V> typed(
-      ConsumerSettings<K, V> settings, ConsumerRecord<ByteBuffer, ByteBuffer> r) {
-    return new ConsumerRecord<>(
-        r.topic(),
-        r.partition(),
-        r.offset(),
-        r.nextOffset(),
-        r.leaderEpoch(),
-        r.timestamp(),
-        RecordPart.KEY.deserialize(settings.keys(), r.topic(), r.partition(), r.offset(), r.key()),
-        RecordPart.VALUE.deserialize(
-            settings.values(), r.topic(), r.partition(), r.offset(), r.value()),
-        r.headers());
+        settings, (feed, record) -> new CommittableMessage<>(record, feed.committable(record)));
   }
 
   /**

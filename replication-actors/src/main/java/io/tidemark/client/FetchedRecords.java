@@ -2,10 +2,12 @@ package io.tidemark.client;
 
 import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.FetchResponse;
-import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordReader;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.RecordPart;
+import io.tidemark.serialization.SerializationFailure;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
@@ -36,8 +38,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   /** The offset after the hidden batches that follow it. */
   private long hiddenEnd;
 
-  /** Null until {@link #hasNext} has found it. */
-  private ConsumerRecord<ByteBuffer, ByteBuffer> next;
+  /** Whether the reader is at a record that was not passed yet. */
+  private boolean isAtRecord;
 
   /**
    * Checks the checksums of all batches. Records before {@code from}, and from {@code until} on,
@@ -55,9 +57,9 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
 
   @Override
   public boolean hasNext() {
-    while (next == null) {
+    while (!isAtRecord) {
       if (reader != null && reader.next()) {
-        next = inRange(reader.record());
+        isAtRecord = reader.offset() >= from && reader.offset() < until;
       } else if (nextVisible < visible.size()) {
         openNextBatch();
       } else {
@@ -81,20 +83,27 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     }
   }
 
-  private ConsumerRecord<ByteBuffer, ByteBuffer> inRange(Record record) {
-    long after = record.offset() + 1;
-    return record.offset() < from || record.offset() >= until
-        ? null
-        : new ConsumerRecord<>(
-            topic,
-            partition,
-            record.offset(),
-            after == batchEnd ? hiddenEnd : after,
-            leaderEpoch,
-            record.timestamp(),
-            record.key(),
-            record.value(),
-            record.headers());
+  /**
+   * The record that {@link #hasNext} has found. It stays the next one until {@link #skip}.
+   *
+   * @throws SerializationFailure when a deserializer fails
+   */
+  <K, V> ConsumerRecord<K, V> peek(Deserializer<K> keys, Deserializer<V> values) {
+    long offset = reader.offset();
+    return new ConsumerRecord<>(
+        topic,
+        partition,
+        offset,
+        offset + 1 == batchEnd ? hiddenEnd : offset + 1,
+        leaderEpoch,
+        reader.timestamp(),
+        RecordPart.KEY.deserialize(keys, topic, partition, offset, reader.key()),
+        RecordPart.VALUE.deserialize(values, topic, partition, offset, reader.value()),
+        reader.headers());
+  }
+
+  void skip() {
+    isAtRecord = false;
   }
 
   @Override
@@ -102,8 +111,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     if (!hasNext()) {
       throw new NoSuchElementException();
     }
-    ConsumerRecord<ByteBuffer, ByteBuffer> taken = next;
-    next = null;
-    return taken;
+    var record = peek(Deserializer.byteBuffer(), Deserializer.byteBuffer());
+    skip();
+    return record;
   }
 }

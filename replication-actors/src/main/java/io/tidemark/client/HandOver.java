@@ -21,20 +21,20 @@ import java.nio.ByteBuffer;
  *
  * @param <T> type of the emitted elements
  */
-final class HandOver<T> extends GraphStage<FlowShape<Fetched, T>> {
+final class HandOver<K, V, T> extends GraphStage<FlowShape<Fetched, T>> {
 
-  /** Creates the element for the application, or throws a {@link SerializationFailure}. */
+  /** Creates the element for the application. */
   @FunctionalInterface
-  interface RecordMapper<T> {
-    T apply(PartitionFeed feed, ConsumerRecord<ByteBuffer, ByteBuffer> record);
+  interface RecordMapper<K, V, T> {
+    T apply(PartitionFeed feed, ConsumerRecord<K, V> record);
   }
 
   private final Inlet<Fetched> in = Inlet.create("HandOver.in");
   private final Outlet<T> out = Outlet.create("HandOver.out");
-  private final ConsumerSettings<?, ?> settings;
-  private final RecordMapper<T> mapper;
+  private final ConsumerSettings<K, V> settings;
+  private final RecordMapper<K, V, T> mapper;
 
-  HandOver(ConsumerSettings<?, ?> settings, RecordMapper<T> mapper) {
+  HandOver(ConsumerSettings<K, V> settings, RecordMapper<K, V, T> mapper) {
     this.settings = settings;
     this.mapper = mapper;
   }
@@ -92,36 +92,35 @@ final class HandOver<T> extends GraphStage<FlowShape<Fetched, T>> {
     private void emitNext() {
       while (fetched != null) {
         PartitionFeed feed = fetched.feed();
-        ConsumerRecord<ByteBuffer, ByteBuffer> record = take();
+        ConsumerRecord<K, V> record;
         try {
-          T made = mapper.apply(feed, record);
-          if (feed.mayEmit(record)) {
-            push(out, made);
-            if (fetched == null && isClosed(in)) {
-              completeStage();
-            }
-            return;
-          }
-          fetched = null;
+          record = fetched.records().peek(settings.keys(), settings.values());
         } catch (SerializationFailure failure) {
+          ConsumerRecord<ByteBuffer, ByteBuffer> bytes = fetched.records().next();
+          releaseIfFinished();
           if (feed.isStopped()) {
             fetched = null;
-          } else if (!isPassedOver(record, failure)) {
+          } else if (!isPassedOver(bytes, failure)) {
             return;
           }
+          continue;
         }
+        fetched.records().skip();
+        releaseIfFinished();
+        if (feed.mayEmit(record)) {
+          push(out, mapper.apply(feed, record));
+          if (fetched == null && isClosed(in)) {
+            completeStage();
+          }
+          return;
+        }
+        fetched = null;
       }
       if (isClosed(in)) {
         completeStage();
       } else {
         pull(in);
       }
-    }
-
-    private ConsumerRecord<ByteBuffer, ByteBuffer> take() {
-      ConsumerRecord<ByteBuffer, ByteBuffer> record = fetched.records().next();
-      releaseIfFinished();
-      return record;
     }
 
     private void releaseIfFinished() {

@@ -11,8 +11,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
-import java.nio.ByteBuffer;
-import java.util.Iterator;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -38,10 +36,7 @@ final class PartitionFeed {
    * @param share accounts for the records' memory
    */
   record Fetched(
-      PartitionFeed feed,
-      Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> records,
-      long lastOffset,
-      FetchMemory.Share share) {}
+      PartitionFeed feed, FetchedRecords records, long lastOffset, FetchMemory.Share share) {}
 
   private final TopicPartition partition;
   private final Start start;

@@ -27,7 +27,7 @@ public enum RecordPart {
   }
 
   /**
-   * @param data its position does not change
+   * @param data the deserializer may change its position
    * @throws SerializationFailure with the deserializer's exception as its cause
    */
   public <T> T deserialize(
@@ -36,7 +36,7 @@ public enum RecordPart {
       return null;
     }
     try {
-      return with.deserialize(topic, data.duplicate());
+      return with.deserialize(topic, data);
     } catch (Exception e) {
       throw new SerializationFailure(this, topic, partition, offset, e);
     }

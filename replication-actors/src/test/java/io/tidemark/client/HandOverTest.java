@@ -11,13 +11,11 @@ import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class HandOverTest {
@@ -55,15 +53,10 @@ class HandOverTest {
               Deserializer.byteBuffer());
       FetchMemory memory = new FetchMemory(1 << 20);
       PartitionFeed feed = feed(settings, memory);
-      List<ConsumerRecord<ByteBuffer, ByteBuffer>> fetched =
-          LongStream.range(0, 1_000)
-              .mapToObj(
-                  offset ->
-                      new ConsumerRecord<ByteBuffer, ByteBuffer>(
-                          "orders", 0, offset, offset + 1, EPOCH, 0, null, null, List.of()))
-              .toList();
+      FetchedRecords fetched =
+          FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH));
       SinkQueueWithCancel<Long> emitted =
-          Source.single(new PartitionFeed.Fetched(feed, fetched.iterator(), 0, memory.open()))
+          Source.single(new PartitionFeed.Fetched(feed, fetched, 0, memory.open()))
               .via(new HandOver<>(settings, (from, record) -> record.offset()))
               .runWith(Sink.queue(), kit.system());
       long last = get(emitted.pull()).orElseThrow();

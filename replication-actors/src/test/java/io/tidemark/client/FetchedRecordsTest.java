@@ -1,0 +1,68 @@
+package io.tidemark.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.record.Compression;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.serialization.Deserializer;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FetchedRecordsTest {
+  static ByteBuffer batch(long baseOffset, int records, int epoch) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    for (int i = 0; i < records; i++) {
+      batch.append(0, null, null, List.of());
+    }
+    return batch.build(baseOffset, epoch);
+  }
+
+  private static ByteBuffer marker(long offset, int epoch) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    batch.producer(7, (short) 0, -1).append(0, null, null, List.of());
+    return batch.buildControl(offset, epoch);
+  }
+
+  static FetchedRecords fetched(long highWatermark, ByteBuffer... batches) {
+    ByteBuffer all = ByteBuffer.allocate(64 << 10);
+    List.of(batches).forEach(all::put);
+    FetchResponse response = FetchResponse.of(highWatermark, 0, 1, 9).withRecords(all.flip());
+    return new FetchedRecords("orders", 0, response, 0, Long.MAX_VALUE);
+  }
+
+  private static List<Long> nextOffsets(FetchedRecords records) {
+    List<Long> found = new ArrayList<>();
+    records.forEachRemaining(record -> found.add(record.nextOffset()));
+    return found;
+  }
+
+  @Test
+  void the_last_record_of_a_batch_continues_after_the_markers_that_follow() {
+    assertEquals(
+        List.of(1L, 4L, 5L),
+        nextOffsets(fetched(5, batch(0, 2, 1), marker(2, 1), marker(3, 1), batch(4, 1, 1))));
+  }
+
+  @Test
+  void a_position_stays_within_its_epoch_and_below_the_high_watermark() {
+    assertEquals(List.of(1L), nextOffsets(fetched(2, batch(0, 1, 1), marker(1, 2))));
+    assertEquals(List.of(1L), nextOffsets(fetched(1, batch(0, 1, 1), marker(1, 1))));
+  }
+
+  @Test
+  void a_deserializer_leaves_the_record_whole_for_the_dead_letter_topic() {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    batch.append(0, null, UTF_8.encode("tea"), List.of());
+    FetchedRecords records = fetched(1, batch.build(0, 1));
+
+    assertTrue(records.hasNext());
+    assertEquals(
+        't', records.peek(Deserializer.string(), (topic, data) -> (char) data.get()).value());
+    assertEquals(UTF_8.encode("tea"), records.next().value());
+  }
+}
