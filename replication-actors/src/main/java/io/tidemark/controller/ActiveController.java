@@ -167,7 +167,12 @@ final class ActiveController {
       return BrokerDrain.drain(r.brokerId(), changes);
     }
     if (request instanceof AlterPartition r) {
-      return IsrAlteration.alter(r, changes);
+      ControllerResponse response = IsrAlteration.alter(r, changes);
+      if (response instanceof ControllerResponse.PartitionAltered altered
+          && altered.error() == ErrorCode.NONE) {
+        balance.isrChanged(altered.state(), nowNanos);
+      }
+      return response;
     }
     if (request instanceof AlterPartitionReassignment r) {
       return Reassignment.alter(r, changes);

@@ -130,4 +130,18 @@ class LeaderBalanceTest {
               assertTrue(batch.stream().allMatch(PartitionChanged.class::isInstance));
             });
   }
+
+  @Test
+  void a_topic_that_is_created_while_brokers_start_is_spread_when_they_are_in_sync() {
+    List.of(2, 3).forEach(controller::die);
+    List<PartitionId> partitions = topic(6);
+    assertEquals(2, balanced(partitions));
+
+    List.of(2, 3).forEach(id -> controller.restart(id, 2, true));
+    partitions.forEach(
+        it -> assertEquals(ErrorCode.NONE, controller.propose(it, List.of(1, 2, 3))));
+    pass(2 * SECOND);
+
+    assertEquals(6, balanced(partitions));
+  }
 }
