@@ -24,6 +24,7 @@ import java.util.Map;
  * @param throttledRate bytes a second for replicas out of sync, each way; 0 for no limit
  * @param tailCacheBytes what all tail caches may hold
  * @param maxMessageBytes the largest message that the transport takes
+ * @param compressesHeaders whether Artery compresses actor references or manifests
  */
 public record TidemarkSettings(
     int brokerId,
@@ -37,10 +38,12 @@ public record TidemarkSettings(
     String journal,
     long throttledRate,
     long tailCacheBytes,
-    int maxMessageBytes) {
+    int maxMessageBytes,
+    boolean compressesHeaders) {
 
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
+  private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
   private static final int WANTED_FRAME = (1 << 20) + (64 << 10);
   private static final int LAG_TIME_WARNING_MS = 5_000;
 
@@ -95,7 +98,9 @@ public record TidemarkSettings(
             + read.oneOf("tidemark.replication.flush", List.of("each-commit", "os")),
         read.bytes("tidemark.replication.throttled-rate", 0, 1L << 40),
         read.bytes("tidemark.replication.tail-cache", 1 << 20, 64L << 30),
-        frame);
+        frame,
+        !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
+            || !config.getString(COMPRESSION + ".manifests.max").equals("off"));
   }
 
   private static Map<String, String> topicDefaults(SettingsReader read) {
@@ -149,6 +154,11 @@ public record TidemarkSettings(
           "%s and %s allow %d bytes, so records above that are refused; set both to 2 MiB for records of 1 MiB"
               .formatted(FRAME, LARGE_FRAME, maxMessageBytes));
     }
+    if (compressesHeaders && voters.size() > 1) {
+      warnings.add(
+          "Artery's compression is on, so a restarted node may lose the messages of its peers; set %1$s.actor-refs.max and %1$s.manifests.max to off"
+              .formatted(COMPRESSION));
+    }
     if (replication.lagTimeMaxMs() < LAG_TIME_WARNING_MS) {
       warnings.add(
           "tidemark.replication.replica-lag-time-max is %d ms: healthy followers will leave the in-sync replicas at every pause; 10 s to 30 s is usual"
@@ -156,7 +166,7 @@ public record TidemarkSettings(
     }
     if (voters.size() % 2 == 0) {
       warnings.add(
-          "tidemark.controller.voters names %d nodes: one less bears as many failures"
+          "tidemark.controller.voters names %d nodes: use an odd number, because one voter less survives as many failures"
               .formatted(voters.size()));
     }
     return warnings;

@@ -19,6 +19,7 @@ class TidemarkSettingsTest {
       tidemark.controller.voters = ["a:1", "2@b:2", "c:3"]
       akka.remote.artery.advanced.maximum-frame-size = 2 MiB
       akka.remote.artery.advanced.maximum-large-frame-size = 2 MiB
+      akka.remote.artery.advanced.compression { actor-refs.max = off, manifests.max = off }
       """;
 
   @Test
@@ -98,6 +99,8 @@ class TidemarkSettingsTest {
   @ValueSource(
       strings = {
         "akka.remote.artery.advanced.maximum-large-frame-size = 256 KiB",
+        "akka.remote.artery.advanced.compression.actor-refs.max = 256",
+        "akka.remote.artery.advanced.compression.manifests.max = 256",
         "tidemark.replication.replica-lag-time-max = 4s",
         "tidemark.controller.voters = [\"a:1\", \"b:2\"]"
       })
