@@ -11,13 +11,14 @@ import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * Replaces Akka's {@code Slf4jLogger}. It lowers two kinds of warning to DEBUG, because an orderly
- * stop causes them:
+ * Replaces Akka's {@code Slf4jLogger}. It lowers these warnings to DEBUG, because they are
+ * expected:
  *
  * <ul>
  *   <li>A connection to another node was closed or refused. Other log lines still report a node
  *       that is down.
  *   <li>A step of the shutdown timed out while no other member is up.
+ *   <li>A client's actor system is not a member of the cluster.
  * </ul>
  */
 public final class NodeLogger extends Slf4jLogger {
@@ -38,6 +39,9 @@ public final class NodeLogger extends Slf4jLogger {
   private boolean isExpected(String message) {
     if (message.startsWith("[outbound connection to ")) {
       return message.contains("StreamTcpException");
+    }
+    if (message.contains(" Cluster not in use ")) {
+      return true;
     }
     return (message.startsWith("Coordinated shutdown phase [cluster-exiting] timed out")
             || message.startsWith(ReplicaShards.KEY.name() + ": Graceful shutdown"))

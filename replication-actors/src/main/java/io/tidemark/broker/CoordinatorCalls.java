@@ -124,8 +124,8 @@ final class CoordinatorCalls {
     }
   }
 
-  void report(String format, Object... values) {
-    effects.add(new CoordinatorsEffect.Report(format.formatted(values)));
+  void report(boolean warning, String format, Object... values) {
+    effects.add(new CoordinatorsEffect.Report(warning, format.formatted(values)));
   }
 
   boolean isIdle() {

@@ -139,9 +139,13 @@ final class CoordinatorReplica<Q, A, R extends CoordinatorRecord> {
   private void waitUnreadable(Object reason) {
     if (!unreadable) {
       calls.report(
+          true,
           "Coordinator for %s-%d cannot start in epoch %d, and retries every 5 s: its"
               + " log cannot be read: %s",
-          kind.topic(), id.partition(), epoch(), reason);
+          kind.topic(),
+          id.partition(),
+          epoch(),
+          reason);
     }
     unreadable = true;
     readAgainAt = calls.now + UNREADABLE_RETRY_NANOS;

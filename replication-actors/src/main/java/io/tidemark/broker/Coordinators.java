@@ -88,9 +88,13 @@ final class Coordinators<Q, A, R extends CoordinatorRecord> {
   void timePassed() {
     for (CoordinatorReplica<Q, A, R> replica : List.copyOf(led.values())) {
       if (replica.isStopped()) {
+        // No warning: a write in flight also fails when the node stops in order.
         calls.report(
+            false,
             "Coordinator for %s-%d restarted in epoch %d",
-            kind.topic(), replica.id().partition(), replica.epoch());
+            kind.topic(),
+            replica.id().partition(),
+            replica.epoch());
         start(replica.id(), replica.epoch());
       } else {
         replica.timePassed();

@@ -161,7 +161,11 @@ final class CoordinatorsActor extends AbstractBehavior<CoordinatorsActor.Command
     } else if (effect instanceof CoordinatorsEffect.AskController ask) {
       setup.controller().accept(ask.request(), answerTo(ask.requestId()));
     } else if (effect instanceof CoordinatorsEffect.Report report) {
-      getContext().getLog().warn(report.message());
+      if (report.warning()) {
+        getContext().getLog().warn(report.message());
+      } else {
+        getContext().getLog().info(report.message());
+      }
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }

@@ -18,6 +18,6 @@ public sealed interface CoordinatorsEffect {
 
   record AskController(long requestId, ControllerRequest request) implements CoordinatorsEffect {}
 
-  /** A warning for the log. */
-  record Report(String message) implements CoordinatorsEffect {}
+  /** A line for the log. */
+  record Report(boolean warning, String message) implements CoordinatorsEffect {}
 }

@@ -20,7 +20,7 @@ final class Readiness {
   private final int voters;
   private boolean reported;
   private long readyAt = NEVER;
-  private List<Integer> down = List.of();
+  private List<Integer> running = List.of();
   private MetadataImage seen;
   private long seenEpoch;
 
@@ -49,7 +49,7 @@ final class Readiness {
       return Optional.empty();
     }
     readyAt = readyAt == NEVER ? now : readyAt;
-    down = down(image);
+    running = running(image);
     if (all(image) > up(image) && now - readyAt < OTHERS_NANOS) {
       return Optional.empty();
     }
@@ -67,9 +67,11 @@ final class Readiness {
   }
 
   private Optional<String> othersChanged(MetadataImage image) {
-    List<Integer> before = down;
-    down = down(image);
-    return down.equals(before)
+    List<Integer> before = running;
+    List<Integer> down = down(image);
+    running = running(image);
+    // A new node is fenced for a moment after its registration, which is no news.
+    return running.equals(before)
         ? Optional.empty()
         : Optional.of(
             "%d of %d nodes are running%s"
@@ -80,8 +82,12 @@ final class Readiness {
     return image.brokers().values().stream().filter(Broker::fenced).map(Broker::id).toList();
   }
 
+  private static List<Integer> running(MetadataImage image) {
+    return image.brokers().values().stream().filter(it -> !it.fenced()).map(Broker::id).toList();
+  }
+
   private static int up(MetadataImage image) {
-    return image.brokers().size() - down(image).size();
+    return running(image).size();
   }
 
   private int all(MetadataImage image) {

@@ -269,12 +269,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     awaitsCommits &= ended.failure() == null;
     boolean systemEnds =
         CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
-            && ended.failure() instanceof AbruptStageTerminationException;
+            && (ended.failure() instanceof AbruptStageTerminationException
+                // The shutdown closes producers, which fails the streams that use them.
+                || ended.failure() instanceof TransactionFailure
+                || ended.failure() instanceof ProducerFailure);
     if (ended.failure() != null && !systemEnds) {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed, and will not restart by itself: {}",
+              "Consumer of {} stopped because its stream failed; only a RestartSource starts it again: {}",
               setup.subscription().text(),
               ended.failure().toString());
     }

@@ -286,8 +286,9 @@ public final class TidemarkClient {
   }
 
   /**
-   * Describes a topic as one of the brokers currently knows it; null describes only the cluster.
-   * Fails with {@link TopicFailure} when no broker answers.
+   * Describes a topic as one of the brokers currently knows it; null describes only the cluster. An
+   * unknown topic has no ID and no partitions. Fails with {@link TopicFailure} when no broker
+   * answers.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
     return Asking.orFail(

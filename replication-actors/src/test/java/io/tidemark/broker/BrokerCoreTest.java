@@ -209,6 +209,7 @@ class BrokerCoreTest {
     List<BrokerEffect> repair =
         effects.stream()
             .filter(it -> !isRequest(it) && !(it instanceof BrokerEffect.TakeView))
+            .filter(it -> !it.equals(new BrokerEffect.Report(false, "2 of 2 nodes are running")))
             .toList();
     assertEquals(3, repair.size(), repair.toString());
     assertTrue(

@@ -142,8 +142,9 @@ class OperatingExamplesTest {
             .describeTopic("orders")
             .thenApply(
                 topic ->
-                    topic.partitions().stream()
-                        .allMatch(it -> it.isr().size() == it.replicas().size()));
+                    topic.topicId() != null // A mistyped topic has no id, and no partitions.
+                        && topic.partitions().stream()
+                            .allMatch(it -> it.isr().size() == it.replicas().size()));
     // docs: end
     assertTrue(TestNodes.await(inSync));
   }

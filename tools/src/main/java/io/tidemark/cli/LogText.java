@@ -152,17 +152,17 @@ final class LogText implements LogOutput {
       out.printf(
           "%s: %d bytes behind sequence number %d are an unfinished write, which the next start"
               + " cuts%n",
-          quoted(it.persistenceId()), it.unfinished(), it.highest());
+          named(it.persistenceId()), it.unfinished(), it.highest());
     }
     if (it.waiting() > 0) {
       out.printf(
           "%s: %d records wait in write-ahead files; the next start writes them to the log%n",
-          quoted(it.persistenceId()), it.waiting());
+          named(it.persistenceId()), it.waiting());
     }
     for (Damaged damaged : it.damages()) {
       out.printf(
           "%s: DAMAGED at sequence number %d, %s at position %d: %s%n",
-          quoted(it.persistenceId()),
+          named(it.persistenceId()),
           damaged.sequenceNr(),
           damaged.file(),
           damaged.position(),
@@ -172,14 +172,14 @@ final class LogText implements LogOutput {
       out.printf(
           "%s: a broker replaces a replica's log as soon as another replica is in sync; restore any"
               + " other log from a copy of the directory%n",
-          quoted(it.persistenceId()));
+          named(it.persistenceId()));
     }
   }
 
-  /** A persistence id, and which partition that is. */
+  /** The partition's name with its persistence id, or the id alone if it is no partition's. */
   private String named(String persistenceId) {
-    return quoted(persistenceId)
-        + names.of(persistenceId).map(name -> " (" + printable(name) + ")").orElse("");
+    String id = quoted(persistenceId);
+    return names.of(persistenceId).map(name -> printable(name) + " (" + id + ")").orElse(id);
   }
 
   /** The persistence id is the last column: it may be long. */

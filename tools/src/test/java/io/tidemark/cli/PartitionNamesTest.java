@@ -43,8 +43,8 @@ class PartitionNamesTest {
 
     String text = list(LogText::new);
 
-    assertTrue(text.contains('"' + metadata + "\" (cluster metadata)\n"), text);
-    assertTrue(text.contains('"' + replica + "\" (orders-3)\n"), text);
+    assertTrue(text.contains("cluster metadata (\"" + metadata + "\")\n"), text);
+    assertTrue(text.contains("orders-3 (\"" + replica + "\")\n"), text);
     List<String> json = list(LogJson::new).lines().toList();
     assertEquals(
         "orders-3",
