@@ -166,7 +166,7 @@ public record TidemarkSettings(
     }
     if (voters.size() % 2 == 0) {
       warnings.add(
-          "tidemark.controller.voters names %d nodes: use an odd number, because one voter less survives as many failures"
+          "tidemark.controller.voters names %d nodes: use an odd number, because the last voter adds no fault tolerance"
               .formatted(voters.size()));
     }
     return warnings;

@@ -31,9 +31,9 @@ import scala.Option;
  * partition away.
  *
  * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3}.
- * The offset also covers the transaction markers that directly follow the record. Its key is the
- * partition's name. The epoch shows after a restart whether an unclean leader election has replaced
- * records that the projection had processed (KIP-320).
+ * The offset also covers the transaction markers that directly follow the record. The value's key
+ * is the partition's name. The epoch shows after a restart whether an unclean leader election has
+ * replaced records that the projection had processed (KIP-320).
  *
  * <p>A projection without a stored offset starts at the earliest record. {@code offset-reset} has
  * no effect: a read model with a gap, or with records counted twice, would not be noticed later.

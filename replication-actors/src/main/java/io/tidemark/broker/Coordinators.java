@@ -88,7 +88,7 @@ final class Coordinators<Q, A, R extends CoordinatorRecord> {
   void timePassed() {
     for (CoordinatorReplica<Q, A, R> replica : List.copyOf(led.values())) {
       if (replica.isStopped()) {
-        // No warning: a write in flight also fails when the node stops in order.
+        // No warning, because an orderly stop also causes this by failing a write in flight.
         calls.report(
             false,
             "Coordinator for %s-%d restarted in epoch %d",

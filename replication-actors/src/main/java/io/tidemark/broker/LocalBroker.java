@@ -100,7 +100,7 @@ public final class LocalBroker implements BrokerApi {
                   once(
                       isOver,
                       () -> {
-                        // Until its time, the timer would keep the caller's answer in memory.
+                        // Otherwise the timer keeps the caller's answer in memory until it fires.
                         timer.cancel();
                         woken.accept(Optional.of(partition));
                       });

@@ -277,7 +277,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed; only a RestartSource starts it again: {}",
+              "Consumer of {} stopped because its stream failed; it stays stopped unless it runs in a RestartSource: {}",
               setup.subscription().text(),
               ended.failure().toString());
     }

@@ -35,7 +35,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   /** The offset after the current batch. */
   private long batchEnd;
 
-  /** The offset after the hidden batches that follow it. */
+  /** The offset after the markers and aborted batches that follow the current batch. */
   private long hiddenEnd;
 
   /** Whether the reader is at a record that was not passed yet. */
@@ -76,7 +76,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     leaderEpoch = batch.leaderEpoch();
     batchEnd = batch.nextOffset();
     for (; nextOfAll < all.size() && all.get(nextOfAll) != following; nextOfAll++) {
-      // A position is stored with its record's epoch. Beyond that epoch it would look truncated.
+      // Stop at the record's epoch: a later offset with this epoch would look like a truncation.
       if (all.get(nextOfAll).leaderEpoch() == leaderEpoch) {
         hiddenEnd = Math.min(until, all.get(nextOfAll).nextOffset());
       }

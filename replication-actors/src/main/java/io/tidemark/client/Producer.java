@@ -336,8 +336,8 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Completes when all records that were sent before this call are acknowledged or have failed. For
-   * the records of a transaction, wait for its result instead: it may not have begun yet.
+   * Completes when all records that were sent before this call are acknowledged or have failed.
+   * This does not cover transactions that have not begun; wait for their results.
    */
   public CompletionStage<Done> flush() {
     synchronized (topics) {

@@ -12,6 +12,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.serialization.RecordPart;
+import io.tidemark.serialization.SerializationFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ public final class Transactional {
   /** A dead member's open transaction blocks its partitions for this long. */
   private static final int MAX_TIMEOUT_MS = 10_000;
 
-  /** Several transactions are in a flow at a time, so each gets a part of its buffer memory. */
+  /** A flow gathers further transactions while it writes one, so each gets a part of the memory. */
   private static final int BUFFER_PARTS = 4;
 
   private Transactional() {}
@@ -137,11 +138,27 @@ public final class Transactional {
     return flow(settings, transactionalId).toMat(Sink.ignore(), Keep.right());
   }
 
-  /** An envelope with its records as bytes, so that its size is known while it waits. */
+  /**
+   * An envelope with its records as bytes, so that its size is known while it waits.
+   *
+   * @param failure null if there is none. It aborts the transaction, which also fails the source
+   */
   private record Serialized<K, V>(
-      Envelope<K, V> envelope, List<ProducerRecord<ByteBuffer, ByteBuffer>> records, long bytes) {
+      Envelope<K, V> envelope,
+      List<ProducerRecord<ByteBuffer, ByteBuffer>> records,
+      long bytes,
+      SerializationFailure failure) {
 
     static <K, V> Serialized<K, V> of(Envelope<K, V> envelope, ProducerSettings<K, V> settings) {
+      try {
+        return serialize(envelope, settings);
+      } catch (SerializationFailure failure) {
+        return new Serialized<>(envelope, List.of(), 0, failure);
+      }
+    }
+
+    private static <K, V> Serialized<K, V> serialize(
+        Envelope<K, V> envelope, ProducerSettings<K, V> settings) {
       List<ProducerRecord<ByteBuffer, ByteBuffer>> records = new ArrayList<>();
       long bytes = 0;
       for (ProducerRecord<K, V> it : envelope.records()) {
@@ -154,7 +171,7 @@ public final class Transactional {
             new ProducerRecord<>(topic, partition, it.timestamp(), key, value, it.headers()));
         bytes += RecordBatchBuilder.bytesOfOne(key, value, it.headers());
       }
-      return new Serialized<>(envelope, records, bytes);
+      return new Serialized<>(envelope, records, bytes, null);
     }
   }
 
@@ -167,6 +184,11 @@ public final class Transactional {
         .transactAsync(
             transaction -> {
               envelopes.forEach(it -> transaction.sendOffset(it.envelope().partitionOffset()));
+              for (Serialized<K, V> it : envelopes) {
+                if (it.failure() != null) {
+                  throw it.failure();
+                }
+              }
               return Source.from(envelopes)
                   .mapConcat(Serialized::records)
                   .mapAsync(1, record -> producer.sendWithRoom(record, transaction))

@@ -13,6 +13,7 @@ import akka.stream.KillSwitches;
 import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Keep;
+import akka.stream.javadsl.RestartFlow;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -31,11 +32,13 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.SerializationFailure;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -243,5 +246,29 @@ class TransactionsExamplesTest {
     consumer.second().whenComplete((done, why) -> ended.complete(Done.getInstance()));
 
     await(consumer.first().isShutdown());
+  }
+
+  @Test
+  void a_record_that_cannot_be_serialized_fails_the_source_even_if_only_the_flow_restarts() {
+    TIDEMARK.createTopic("unwritable", 1);
+    write("unwritable", 1);
+    Serializer<String> failing = (topic, value) -> null;
+    var settings = ProducerSettings.create(tidemark, failing, failing);
+
+    var ended =
+        Transactional.source(
+                consumerSettings.withGroupId("unwritable"), Subscriptions.topics("unwritable"))
+            .map(message -> message.produce(new ProducerRecord<String, String>("nowhere", "tea")))
+            .watchTermination(Keep.right())
+            .via(
+                RestartFlow.onFailuresWithBackoff(
+                    RestartSettings.create(Duration.ofMillis(10), Duration.ofMillis(10), 0),
+                    () -> Transactional.flow(settings, "unwritable")))
+            .to(Sink.ignore())
+            .run(system);
+
+    assertInstanceOf(
+        SerializationFailure.class,
+        assertThrows(CompletionException.class, () -> await(ended)).getCause());
   }
 }
