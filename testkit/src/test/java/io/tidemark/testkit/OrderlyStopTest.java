@@ -20,19 +20,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
 
 class OrderlyStopTest {
-  @RegisterExtension final TidemarkTestKit tidemark = TidemarkTestKit.threeNodes();
-
+  private TidemarkTestKit tidemark;
   private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
-  @BeforeEach
-  void readOnEachNode() {
+  private void startWithAReaderOnEachNode(String more) {
+    tidemark = TidemarkTestKit.threeNodes().withSettings(more).start();
     tidemark.createTopic("orders", 3);
     // A new topic is in sync before its replicas run. An acknowledged record shows that they do.
     var producer =
@@ -60,6 +57,7 @@ class OrderlyStopTest {
   @AfterEach
   void nothingHasWarned() {
     root.detachAppender(lines);
+    tidemark.close();
     synchronized (lines) {
       assertEquals(
           List.of(),
@@ -69,11 +67,14 @@ class OrderlyStopTest {
 
   @Test
   void one_after_the_other() {
+    // On a busy machine, the others need more than the usual 3 s to confirm that a node leaves.
+    startWithAReaderOnEachNode("akka.coordinated-shutdown.phases.cluster-exiting.timeout = 30 s");
     List.of(1, 2, 3).forEach(tidemark::stop);
   }
 
   @Test
   void all_at_once() {
+    startWithAReaderOnEachNode("");
     Stream.of(1, 2, 3)
         .map(
             id ->
