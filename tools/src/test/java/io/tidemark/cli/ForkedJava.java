@@ -61,7 +61,8 @@ public final class ForkedJava {
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1"));
+            "-XX:TieredStopAtLevel=1",
+            "-Dsun.misc.unsafe.memory.access=allow"));
   }
 
   /** Several JVMs run tests: one makes the archive, and the others wait for it. */
