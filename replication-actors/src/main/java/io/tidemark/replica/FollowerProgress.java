@@ -54,6 +54,10 @@ public final class FollowerProgress {
     leaderEndAtLastFetch = leaderEnd;
   }
 
+  void forgetEndOffset() {
+    endOffset = UNKNOWN;
+  }
+
   private void caughtUpAt(long nanos) {
     if (!everCaughtUp || nanos - caughtUpNanos > 0) {
       caughtUpNanos = nanos;

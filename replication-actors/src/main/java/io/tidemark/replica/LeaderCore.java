@@ -120,18 +120,18 @@ public final class LeaderCore {
     }
     OffsetsForLeaderEpoch end = null;
     if (request.lastFetchedEpoch() < 0 && lacksHistory(request, log)) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+      outOfRange(token, request, step);
       return false;
     }
     if (request.lastFetchedEpoch() >= 0) {
       end = log.endOffsetFor(request.lastFetchedEpoch());
       if (!end.isDefined()) {
-        fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+        outOfRange(token, request, step);
         return false;
       }
     }
     if (request.fetchOffset() < log.startOffset()) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+      outOfRange(token, request, step);
       return false;
     }
     if (end != null && endsBefore(request)) {
@@ -140,7 +140,7 @@ public final class LeaderCore {
       return false;
     }
     if (request.fetchOffset() > log.endOffset()) {
-      fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
+      outOfRange(token, request, step);
       return false;
     }
     if (request.isFromReplica()) {
@@ -187,6 +187,18 @@ public final class LeaderCore {
     return request.isFromReplica()
         && request.fetchOffset() > log.startOffset()
         && !policy.isComplete(request.replicaId());
+  }
+
+  /**
+   * After this answer, a follower may restart its log. So its earlier acknowledgement must no
+   * longer let it join the in-sync replicas.
+   */
+  private void outOfRange(long token, FetchRequest request, Step step) {
+    FollowerProgress follower = followers.get(request.replicaId());
+    if (follower != null && !policy.isComplete(request.replicaId())) {
+      follower.forgetEndOffset();
+    }
+    fail(token, ErrorCode.OFFSET_OUT_OF_RANGE, step);
   }
 
   private boolean sendToPreferredReadReplica(long token, FetchRequest request, Step step) {

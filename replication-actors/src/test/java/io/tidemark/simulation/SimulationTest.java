@@ -67,6 +67,11 @@ class SimulationTest {
   }
 
   @Test
+  void a_follower_that_was_told_to_restart_its_log_does_not_join_the_isr() {
+    isWell(run(3421050927176193L, Profile.TRANSACTIONS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_comes_again_with_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
