@@ -100,7 +100,7 @@ public final class LeaderCore {
 
   /**
    * Handles a fetch. The order of the checks is that of docs/protocol.md. A fetch that fails a
-   * check does not change what is known about the follower.
+   * check acknowledges nothing.
    *
    * @return whether the fetch acknowledged records
    */

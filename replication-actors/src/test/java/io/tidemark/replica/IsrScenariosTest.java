@@ -88,6 +88,23 @@ class IsrScenariosTest {
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
   }
 
+  /** After the refusal, it may empty its log. */
+  @Test
+  void a_follower_whose_fetch_was_out_of_range_does_not_join_by_an_earlier_fetch() {
+    scenario.replica(C).eligible = false;
+    a.upTo(10, 0).withHighWatermark(10);
+    leadAlone(1, A, B);
+    scenario.fetchAs(C, A, 10, 0);
+    assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchAs(C, A, 10, -1).error());
+    scenario.replica(C).eligible = true;
+
+    scenario.tell(A);
+
+    assertTrue(scenario.proposals.isEmpty());
+    scenario.fetchAs(C, A, 10, 0);
+    assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
+  }
+
   @Test
   void s21_while_a_follower_is_joining_the_high_watermark_waits_for_it() {
     leadAlone(0, A, B);
