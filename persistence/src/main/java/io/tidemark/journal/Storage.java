@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +62,7 @@ public final class Storage implements Extension {
     public Storage createExtension(ExtendedActorSystem system) {
       Config config = system.settings().config();
       StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
-      Storage storage = new Storage(settings(config), counters);
+      Storage storage = new Storage(settings(config), counters, system.threadFactory());
       LastStates lastStates = LastStates.get(system);
       system.registerOnTermination(() -> storage.close(lastStates.all()));
       return storage;
@@ -70,6 +71,7 @@ public final class Storage implements Extension {
 
   private final StorageSettings settings;
   private final StorageCounters counters;
+  private final ThreadFactory writerThreads;
   private final StorageDirectory directory;
   private final SegmentLogs logs;
   private final SnapshotFiles snapshots;
@@ -83,7 +85,8 @@ public final class Storage implements Extension {
   private final Scrub scrub;
   private volatile DamageListener damages = (id, damage) -> {};
 
-  private Storage(StorageSettings settings, StorageCounters counters) {
+  private Storage(StorageSettings settings, StorageCounters counters, ThreadFactory writerThreads) {
+    this.writerThreads = writerThreads;
     this.settings = settings;
     this.counters = counters;
     this.directory = StorageDirectory.open(settings.directory(), settings.brokerId());
@@ -264,7 +267,7 @@ public final class Storage implements Extension {
       ahead = new WriteAhead(files, settings.writeAheadBytes(), threads.settling());
     }
     GroupCommit commit = new GroupCommit(logs, buffers, policy, ahead, unforced::add, counters);
-    return new JournalWriter(name, commit, settings.queue());
+    return new JournalWriter(name, writerThreads, commit, settings.queue());
   }
 
   /** Sets the listener for damage that the scrub finds. Replaces the previous listener. */

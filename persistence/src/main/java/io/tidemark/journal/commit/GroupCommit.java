@@ -15,6 +15,7 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -89,6 +90,13 @@ public final class GroupCommit {
   }
 
   public void commit(List<Task> tasks) {
+    commit(tasks, Runnable::run);
+  }
+
+  /**
+   * @param answering runs the step that completes the tasks, on this thread
+   */
+  void commit(List<Task> tasks, Executor answering) {
     Map<SegmentLog, Written> group = new LinkedHashMap<>();
     Map<Task, Throwable> refused = new IdentityHashMap<>();
     for (Task task : tasks) {
@@ -109,10 +117,8 @@ public final class GroupCommit {
             attempt(written, () -> log.acknowledge(written.lastSequenceNr));
           }
         });
-    for (Task task : tasks) {
-      recycle(task);
-      complete(task, group, refused);
-    }
+    tasks.forEach(this::recycle);
+    answering.execute(() -> tasks.forEach(task -> complete(task, group, refused)));
   }
 
   private void count(Collection<Written> group, long forceNanos) {

@@ -1,5 +1,6 @@
 package io.tidemark.journal.commit;
 
+import io.tidemark.dispatch.Trampoline;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
 import io.tidemark.journal.segment.AtomicEntries;
@@ -14,6 +15,8 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,11 +79,16 @@ public final class JournalWriter {
   /** Whether the writer's thread, or a caller of commitNow, is using the logs. */
   private boolean busy;
 
-  /** Creates a writer and starts its thread. */
-  public JournalWriter(String name, GroupCommit commit, QueueLimits limits) {
+  /**
+   * Creates a writer and starts its thread.
+   *
+   * @param threads the actor system's factory, which handles fatal errors of actors on this thread
+   */
+  public JournalWriter(String name, ThreadFactory threads, GroupCommit commit, QueueLimits limits) {
     this.commit = commit;
     this.limits = limits;
-    this.thread = new Thread(this::run, name);
+    this.thread = threads.newThread(this::run);
+    thread.setName(name);
     thread.setDaemon(true);
     thread.start();
   }
@@ -197,20 +205,36 @@ public final class JournalWriter {
   private void run() {
     for (Round round = take(); !round.isEmpty(); round = take()) {
       if (!round.small.isEmpty()) {
-        commit(round.small);
+        commit(round.small, round.last == null ? this::answer : Runnable::run);
       }
       if (round.last != null && round.last.action != null) {
         act(round.last);
       } else if (round.last != null) {
-        commit(List.of(round.last));
+        commit(List.of(round.last), Runnable::run);
       }
     }
   }
 
+  /**
+   * If no write waits, this thread also runs the actors that get the answers. That saves waking
+   * another thread, see {@link Trampoline}.
+   */
+  private void answer(Runnable completion) {
+    if (hasNothingQueued()) {
+      Trampoline.run(completion);
+    } else {
+      completion.run();
+    }
+  }
+
+  private synchronized boolean hasNothingQueued() {
+    return queue.isEmpty();
+  }
+
   /** Catches every error, so that the writer keeps running and every task completes. */
-  private void commit(List<Task> writes) {
+  private void commit(List<Task> writes, Executor answering) {
     try {
-      commit.commit(writes);
+      commit.commit(writes, answering);
     } catch (RuntimeException | Error e) {
       LOG.error(
           "Group commit of {} writes failed, and it is unknown which of them are on disk; their persistent actors stop and must recover",
