@@ -179,9 +179,22 @@ public final class RecordReader {
     return payload.get(position++);
   }
 
+  /**
+   * Nearly all varints have one or two bytes, and starting a loop costs more than reading these.
+   */
   private int readVarint(int limit) {
-    int raw = 0;
-    for (int shift = 0; shift < Varint.MAX_INT_BYTES * 7; shift += 7) {
+    int first = readByte(limit);
+    if (first >= 0) {
+      return Varint.unzigzag(first);
+    }
+    int second = readByte(limit);
+    int raw = first & 0x7f | (second & 0x7f) << 7;
+    return second >= 0 ? Varint.unzigzag(raw) : readRestOfVarint(raw, limit);
+  }
+
+  private int readRestOfVarint(int firstTwo, int limit) {
+    int raw = firstTwo;
+    for (int shift = 14; shift < Varint.MAX_INT_BYTES * 7; shift += 7) {
       byte b = readByte(limit);
       raw |= (b & 0x7f) << shift;
       if (b >= 0) {
@@ -192,8 +205,13 @@ public final class RecordReader {
   }
 
   private long readVarlong(int limit) {
-    long raw = 0;
-    for (int shift = 0; shift < Varint.MAX_LONG_BYTES * 7; shift += 7) {
+    int first = readByte(limit);
+    return first >= 0 ? Varint.unzigzag(first) : readRestOfVarlong(first & 0x7f, limit);
+  }
+
+  private long readRestOfVarlong(int first, int limit) {
+    long raw = first;
+    for (int shift = 7; shift < Varint.MAX_LONG_BYTES * 7; shift += 7) {
       byte b = readByte(limit);
       raw |= (b & 0x7fL) << shift;
       if (b >= 0) {

@@ -37,8 +37,9 @@ public final class CommittableOffset implements Committable {
     return consumer;
   }
 
-  boolean isOfSamePartition(CommittableOffset other) {
-    return consumer == other.consumer && next.partition().equals(other.next.partition());
+  /** Compares identities, which is cheap. So it can be false for equal partitions of two feeds. */
+  boolean isOfSameFeed(CommittableOffset other) {
+    return consumer == other.consumer && next.partition() == other.next.partition();
   }
 
   @Override

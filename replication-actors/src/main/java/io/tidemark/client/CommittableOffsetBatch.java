@@ -35,7 +35,7 @@ public final class CommittableOffsetBatch implements Committable {
 
     void add(CommittableOffset offset) {
       size++;
-      if (furthestOfRun == null || !offset.isOfSamePartition(furthestOfRun)) {
+      if (furthestOfRun == null || !offset.isOfSameFeed(furthestOfRun)) {
         endRun();
         furthestOfRun = offset;
       } else if (offset.next().isBeyond(furthestOfRun.next())) {
