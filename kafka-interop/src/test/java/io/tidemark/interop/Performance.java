@@ -13,44 +13,66 @@ public final class Performance {
   private static final List<String> JVM = List.of("-Xms1g", "-Xmx1g");
   private static final int RECORDS = 1_000_000;
 
+  /**
+   * A read takes a tenth of the time of a write, so Java needs more of them to compile its code.
+   */
+  private static final int READ_WARM_UPS = 12;
+
   private record Figure(double recordsPerSecond, double microsPerRecord) {}
+
+  private interface Load {
+    Figure run(Brokers brokers, int round) throws Exception;
+  }
 
   private Performance() {}
 
-  /** Takes the number of rounds. An additional first round warms all JVMs up. */
+  /** Takes the number of rounds. Additional first rounds warm all JVMs up. */
   public static void main(String[] args) throws Exception {
+    int rounds = Integer.parseInt(args[0]);
     try (Brokers kafka = new KafkaBrokers(JVM);
         Brokers tidemark = new TidemarkBrokers(JVM, "tidemark.replication.flush=os")) {
-      for (int round = 0; round <= Integer.parseInt(args[0]); round++) {
-        List<Figure> theirs = measure(kafka, "round-" + round);
-        List<Figure> ours = measure(tidemark, "round-" + round);
-        print(round, "write", theirs.get(0), ours.get(0));
-        print(round, "read", theirs.get(1), ours.get(1));
-      }
+      inTurns("write", 1, rounds, kafka, tidemark, Performance::write);
+      inTurns("read", READ_WARM_UPS, rounds, kafka, tidemark, (it, round) -> read(it, rounds));
     }
   }
 
-  private static List<Figure> measure(Brokers brokers, String topic) throws Exception {
-    String where = "--bootstrap-server %s --topic %s".formatted(brokers.bootstrap(), topic);
+  private static void inTurns(
+      String what, int warmUps, int rounds, Brokers kafka, Brokers tidemark, Load load)
+      throws Exception {
+    for (int round = 1 - warmUps; round <= rounds; round++) {
+      print(round, what, load.run(kafka, round), load.run(tidemark, round));
+    }
+  }
+
+  private static String topicOf(Brokers brokers, int round) {
+    return "--bootstrap-server %s --topic round-%d".formatted(brokers.bootstrap(), round);
+  }
+
+  /** Replaces the topic of the previous round. */
+  private static Figure write(Brokers brokers, int round) throws Exception {
+    String where = topicOf(brokers, round);
+    KafkaTools.run("kafka-topics %s --delete --if-exists", topicOf(brokers, round - 1));
     KafkaTools.run(
         "kafka-topics %s --create --partitions 6 --replication-factor 3 --config min.insync.replicas=2 --config file.delete.delay.ms=0",
         where);
     KafkaTools.run("kafka-get-offsets %s", where);
     // Random payloads would cost the tool more time than the brokers need.
-    Figure write =
+    Figure written =
         measure(
             brokers,
             "(?m)^" + RECORDS + " records sent, ([\\d.]+)",
             "kafka-producer-perf-test %s --num-records %d --throughput -1 --payload-file %s --command-property acks=all batch.size=65536"
                 .formatted(where, RECORDS, Program.file("x".repeat(1_024))));
-    Figure read =
-        measure(
-            brokers,
-            ", " + RECORDS + ", .*, ([\\d.]+)",
-            "kafka-consumer-perf-test %s --num-records %d".formatted(where, RECORDS));
-    KafkaTools.run("kafka-topics %s --delete", where);
     Program.start("sync").result();
-    return List.of(write, read);
+    return written;
+  }
+
+  private static Figure read(Brokers brokers, int writtenInRound) throws Exception {
+    return measure(
+        brokers,
+        ", " + RECORDS + ", .*, ([\\d.]+)",
+        "kafka-consumer-perf-test %s --num-records %d"
+            .formatted(topicOf(brokers, writtenInRound), RECORDS));
   }
 
   private static Figure measure(Brokers brokers, String rate, String command) throws Exception {
@@ -74,7 +96,7 @@ public final class Performance {
     System.out.printf(
         Locale.ROOT,
         "%-7s %-5s records/s: Kafka %,.0f, Tidemark %,.0f (%.2f); nodes' us/record: Kafka %.2f, Tidemark %.2f (%.2f)%n",
-        round == 0 ? "warm-up" : "round " + round,
+        round <= 0 ? "warm-up" : "round " + round,
         what,
         kafka.recordsPerSecond,
         tidemark.recordsPerSecond,
