@@ -44,11 +44,15 @@ public final class Main implements Runnable {
   }
 
   public static void main(String[] args) {
-    // Under a name of its own: an application that embeds the library has its own logback.xml.
+    useOwnLogging();
+    System.exit(execute(args));
+  }
+
+  /** Under a name of its own: an application that embeds the library has its own logback.xml. */
+  static void useOwnLogging() {
     if (System.getProperty(LOGGING) == null) {
       System.setProperty(LOGGING, "tidemark-logback.xml");
     }
-    System.exit(execute(args));
   }
 
   static int execute(String... args) {

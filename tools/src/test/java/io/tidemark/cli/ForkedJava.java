@@ -1,7 +1,6 @@
 package io.tidemark.cli;
 
 import io.tidemark.cli.local.Directories;
-import io.tidemark.cluster.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -26,8 +25,7 @@ import java.util.stream.Stream;
 public final class ForkedJava {
   private static final Path DIR = Path.of("target", "class-archive").toAbsolutePath();
   private static final Path ARCHIVE = DIR.resolve("node.jsa");
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
-  private static final long LOOK_MILLIS = 50;
+  private static final long PATIENCE_SECONDS = 180;
 
   private ForkedJava() {}
 
@@ -39,12 +37,7 @@ public final class ForkedJava {
     makeOnce();
     List<String> command = java();
     command.addAll(
-        List.of(
-            "-XX:SharedArchiveFile=" + ARCHIVE,
-            "-Xlog:cds=off",
-            "-Xlog:cds+dynamic=off",
-            "-cp",
-            productionPath()));
+        List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds=off", "-cp", productionPath()));
     return command;
   }
 
@@ -107,35 +100,30 @@ public final class ForkedJava {
       }
     }
     Path unfinished = DIR.resolve("unfinished.jsa");
-    Path node = Files.createTempDirectory(DIR, "node");
-    Path log = DIR.resolve("node.log");
-    String port = String.valueOf(FreePorts.find(1).get(0));
+    Path nodes = Files.createTempDirectory(DIR, "nodes");
+    Path list = DIR.resolve("classes.txt");
+    run("-XX:DumpLoadedClassList=" + list, TrainingRun.class.getName(), nodes.toString());
+    // Java 17 can crash if the list has a lambda twice.
+    Files.write(list, Files.readAllLines(list).stream().distinct().toList());
+    run("-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + unfinished);
+    Directories.delete(nodes);
+    Files.move(unfinished, ARCHIVE, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  private static void run(String... arguments) throws IOException, InterruptedException {
+    Path log = DIR.resolve("java.log");
     List<String> command = java();
-    command.addAll(
-        List.of(
-            "-XX:ArchiveClassesAtExit=" + unfinished,
-            "-cp",
-            productionPath(),
-            Main.class.getName()));
-    command.addAll(List.of("node", "--id=1", "--dir=" + node.resolve("data"), "--port=" + port));
-    command.add("--seed=127.0.0.1:" + port);
+    command.addAll(List.of("-cp", productionPath()));
+    command.addAll(List.of(arguments));
     Process process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
-      long until = System.nanoTime() + PATIENCE_NANOS;
-      while (!Files.readString(log).contains(" ready: ")) {
-        if (!process.isAlive() || System.nanoTime() > until) {
-          throw new IOException("the node for the class archive did not start, see " + log);
-        }
-        process.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+        throw new IOException("cannot make the class archive: " + Files.readString(log));
       }
-      process.destroy();
-      process.waitFor();
     } finally {
       process.destroyForcibly();
     }
-    Directories.delete(node);
-    Files.move(unfinished, ARCHIVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   private static String productionPath() {
