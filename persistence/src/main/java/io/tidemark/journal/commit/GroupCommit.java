@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 
 /**
  * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
- * Only its writer's thread uses it.
+ * Its writer lets one thread at a time use it.
  *
  * <p>With {@code each-commit}, a group that touches a single log flushes that log. In a larger
  * group, small writes also go into the write-ahead file, and one flush covers them all. Large
@@ -119,6 +119,10 @@ public final class GroupCommit {
         });
     tasks.forEach(this::recycle);
     answering.execute(() -> tasks.forEach(task -> complete(task, group, refused)));
+  }
+
+  boolean flushes() {
+    return policy == FlushPolicy.EACH_COMMIT;
   }
 
   private void count(Collection<Written> group, long forceNanos) {

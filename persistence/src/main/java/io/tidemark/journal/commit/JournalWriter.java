@@ -217,10 +217,11 @@ public final class JournalWriter {
 
   /**
    * If no write waits, this thread also runs the actors that get the answers. That saves waking
-   * another thread, see {@link Trampoline}.
+   * another thread, see {@link Trampoline}. It does so only after a flush: otherwise these actors
+   * could not use {@link #commitNow} for their next writes.
    */
   private void answer(Runnable completion) {
-    if (hasNothingQueued()) {
+    if (commit.flushes() && hasNothingQueued()) {
       Trampoline.run(completion);
     } else {
       completion.run();

@@ -279,7 +279,8 @@ class JournalWriterTest {
   }
 
   @Test
-  void the_writer_runs_the_actors_that_it_answers_only_if_nothing_waits_for_it() throws Exception {
+  void the_writer_runs_the_actors_that_it_answers_after_a_flush_if_nothing_waits()
+      throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     ActorTestKit kit = ActorTestKit.create();
     try {
@@ -293,6 +294,9 @@ class JournalWriterTest {
 
       assertTrue(threads.contains("writer-under-test"), threads.toString());
       assertNotEquals("writer-under-test", threadAfterWrite(writer, dispatcher, true));
+      assertNotEquals(
+          "writer-under-test",
+          threadAfterWrite(writer(FlushPolicy.OS, TWO_ENTRIES), dispatcher, false));
     } finally {
       kit.shutdownTestKit();
     }
