@@ -37,7 +37,7 @@ public final class CommittableOffset implements Committable {
     return consumer;
   }
 
-  /** Compares identities, which is cheap. So it can be false for equal partitions of two feeds. */
+  /** A cheap check by identity. If it is true, both offsets belong to the same partition. */
   boolean isOfSameFeed(CommittableOffset other) {
     return consumer == other.consumer && next.partition() == other.next.partition();
   }

@@ -63,7 +63,7 @@ public final class TrainingRun {
 
   private static void run(List<String> node) {
     Main.execute(node.toArray(String[]::new));
-    // A node that has ended could not start, so waiting is useless.
+    // The command returns only if the node has failed.
     Runtime.getRuntime().halt(1);
   }
 

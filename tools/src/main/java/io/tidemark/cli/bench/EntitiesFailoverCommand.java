@@ -133,12 +133,14 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     all.add("-Dakka.remote.artery.advanced.test-mode=on");
     if (means.equals("akka")) {
       all.add("-Dconfig.resource=accounts-akka.conf");
+      all.add("-Dakka.cluster.gossip-interval=1s");
       all.add("-Dakka.cluster.leader-actions-interval=1s");
       all.add("-Dakka.cluster.split-brain-resolver.stable-after=20s");
       all.add("-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=3s");
     } else {
       all.add("-Dconfig.resource=accounts.conf");
-      // The settings of "tidemark node" would replace these two of entity-failover.conf.
+      // The settings of "tidemark node" would replace these three of entity-failover.conf.
+      all.add("-Dakka.cluster.gossip-interval=100ms");
       all.add("-Dakka.cluster.leader-actions-interval=100ms");
       all.add("-Dakka.cluster.downing-provider-class=io.tidemark.entities.EntityFailover");
     }
