@@ -3,7 +3,6 @@ package io.tidemark.cluster;
 import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.stream.RestartSettings;
-import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.CommittableOffset;
 import io.tidemark.client.Committer;
@@ -24,7 +23,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
@@ -47,33 +45,29 @@ final class ConsumingSnippets {
     return CompletableFuture.completedFuture(Done.getInstance());
   }
 
-  CompletionStage<Done> atLeastOnce(AtomicReference<Consumer.Control> running) {
+  DrainingControl<Done> atLeastOnce() {
     ConsumerSettings<String, Order> settings =
         ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.json(Order.class))
             .withGroupId("billing");
 
-    CompletionStage<Done> end =
-        RestartSource.onFailuresWithBackoff(
+    DrainingControl<Done> billing =
+        Consumer.restartOnFailures(
                 RestartSettings.create(Duration.ofSeconds(1), Duration.ofSeconds(30), 0.2),
                 () ->
                     Consumer.committableSource(settings, Subscriptions.topics("orders"))
-                        .mapMaterializedValue(
-                            control -> {
-                              running.set(control);
-                              return control;
-                            })
                         .mapAsync(
                             8,
                             message ->
                                 bill(message.record())
                                     .thenApply(done -> message.committableOffset()))
                         .via(Committer.flow(CommitterSettings.create(tidemark))))
-            .runWith(Sink.ignore(), system);
-    return end;
+            .toMat(Sink.ignore(), Consumer::createDrainingControl)
+            .run(system);
+    return billing;
   }
 
-  CompletionStage<Done> end(AtomicReference<Consumer.Control> running, CompletionStage<Done> end) {
-    return running.get().drainAndShutdown(end);
+  CompletionStage<Done> end(DrainingControl<Done> billing) {
+    return billing.drainAndShutdown();
   }
 
   DrainingControl<Done> partitioned(ConsumerSettings<String, Order> settings) {

@@ -5,10 +5,12 @@ import akka.NotUsed;
 import akka.actor.typed.ActorRef;
 import akka.japi.Pair;
 import akka.stream.BoundedSourceQueue;
+import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.Commits;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Sources that read topics, alone or as a member of a consumer group. They follow the partitions'
@@ -101,6 +103,18 @@ public final class Consumer {
           committablePartitionedSource(ConsumerSettings<K, V> settings, Subscription subscription) {
     return feeds(settings, subscription, Commits.BY_APPLICATION)
         .map(feed -> Pair.create(feed.partition(), feed.source().via(committable(settings))));
+  }
+
+  /**
+   * Starts a consumer's stream again after each failure, as Akka's {@code RestartSource} does. The
+   * control drains the consumer that runs at the time, and ends the restarts. After a stop, the
+   * source completes even if that consumer fails.
+   *
+   * @param consumer creates the stream, including its commits
+   */
+  public static <T> Source<T, Control> restartOnFailures(
+      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+    return ConsumerRestarts.source(settings, consumer);
   }
 
   private static <K, V> HandOver<K, V, CommittableMessage<K, V>> committable(

@@ -277,7 +277,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed; it stays stopped unless it runs in a RestartSource: {}",
+              "Consumer of {} stopped because its stream failed: {}. A stream in Consumer.restartOnFailures starts again; any other stays stopped",
               setup.subscription().text(),
               ended.failure().toString());
     }

@@ -14,7 +14,6 @@ import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.RestartFlow;
-import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.Consumer;
@@ -181,7 +180,7 @@ class TransactionsExamplesTest {
             .runWith(Producer.plainSink(producerSettings), system));
 
     var billing =
-        RestartSource.onFailuresWithBackoff(
+        Consumer.restartOnFailures(
             RestartSettings.create(Duration.ofMillis(100), Duration.ofSeconds(10), 0.2),
             () ->
                 Transactional.source(

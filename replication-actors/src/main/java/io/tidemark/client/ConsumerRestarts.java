@@ -1,0 +1,104 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.stream.KillSwitches;
+import akka.stream.RestartSettings;
+import akka.stream.SharedKillSwitch;
+import akka.stream.javadsl.RestartSource;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.Consumer.Control;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Controls a consumer that is restarted after failures. Thread-safe.
+ *
+ * <p>Invariant: after a stop, the stream completes. A running consumer completes it when it has
+ * drained. If none runs, or the running one fails, the kill switch completes it.
+ */
+final class ConsumerRestarts {
+  private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
+  private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
+
+  /** Null before the first start, and during a back-off. */
+  private Control current;
+
+  private boolean isStopped;
+
+  private ConsumerRestarts() {}
+
+  static <T> Source<T, Control> source(
+      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+    return Source.<T, ConsumerRestarts>fromMaterializer(
+            (materializer, attributes) -> new ConsumerRestarts().restart(settings, consumer))
+        .mapMaterializedValue(RestartsControl::new);
+  }
+
+  private <T> Source<T, ConsumerRestarts> restart(
+      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+    return RestartSource.onFailuresWithBackoff(
+            settings, () -> consumer.get().watchTermination(this::started))
+        .via(kill.flow())
+        .watchTermination(
+            (notUsed, end) -> {
+              end.whenComplete((done, failure) -> streamEnded.complete(Done.getInstance()));
+              return this;
+            });
+  }
+
+  private synchronized NotUsed started(Control consumer, CompletionStage<Done> end) {
+    current = consumer;
+    end.whenComplete(
+        (done, failure) -> {
+          if (failure != null) {
+            failed(consumer);
+          }
+        });
+    return NotUsed.getInstance();
+  }
+
+  private synchronized void failed(Control consumer) {
+    if (current == consumer) {
+      current = null;
+    }
+    if (isStopped) {
+      kill.shutdown();
+    }
+  }
+
+  private synchronized CompletionStage<Done> end(Function<Control, CompletionStage<Done>> how) {
+    isStopped = true;
+    if (current == null) {
+      kill.shutdown();
+    }
+    return askCurrent(how);
+  }
+
+  private synchronized CompletionStage<Done> askCurrent(
+      Function<Control, CompletionStage<Done>> question) {
+    return current == null
+        ? CompletableFuture.completedFuture(Done.getInstance())
+        : question.apply(current);
+  }
+
+  private record RestartsControl(CompletionStage<ConsumerRestarts> restarts) implements Control {
+    @Override
+    public CompletionStage<Done> stop() {
+      return restarts.thenCompose(it -> it.end(Control::stop));
+    }
+
+    @Override
+    public CompletionStage<Done> shutdown() {
+      return restarts.thenCompose(it -> it.end(Control::shutdown));
+    }
+
+    @Override
+    public CompletionStage<Done> isShutdown() {
+      return restarts.thenCompose(
+          it -> it.streamEnded.thenCompose(done -> it.askCurrent(Control::isShutdown)));
+    }
+  }
+}
