@@ -72,7 +72,8 @@ public final class Orders {
   /** Three replicas need three nodes, so this fails until all of them run. */
   private static boolean isTopicThere(TidemarkClient tidemark) throws InterruptedException {
     try {
-      tidemark.createTopic("orders", 1, 3, Map.of()).toCompletableFuture().get();
+      Map<String, String> configs = Map.of("retention-time", "7 d");
+      tidemark.createTopic("orders", 1, 3, configs).toCompletableFuture().get();
       return true;
     } catch (ExecutionException e) {
       return e.getCause() instanceof TopicFailure failure

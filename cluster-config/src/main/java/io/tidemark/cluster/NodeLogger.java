@@ -5,6 +5,7 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.event.Logging;
 import akka.event.slf4j.Slf4jLogger;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.PartialFunction;
@@ -19,9 +20,15 @@ import scala.runtime.BoxedUnit;
  *       that is down.
  *   <li>A step of the shutdown timed out while no other member is up.
  *   <li>A client's actor system is not a member of the cluster.
+ *   <li>A node that has ended did not confirm its last messages.
+ *   <li>Another node calls this one by a wrong address, and that was logged less than a minute ago.
  * </ul>
  */
 public final class NodeLogger extends Slf4jLogger {
+  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private long wrongAddressLoggedAt = System.nanoTime() - QUIET_NANOS;
+
   @Override
   public Logger log() {
     return LoggerFactory.getLogger(Slf4jLogger.class);
@@ -40,7 +47,13 @@ public final class NodeLogger extends Slf4jLogger {
     if (message.startsWith("[outbound connection to ")) {
       return message.contains("StreamTcpException");
     }
-    if (message.contains(" Cluster not in use ")) {
+    if (message.startsWith("Dropping Handshake Request")) {
+      long now = System.nanoTime();
+      boolean isRepeated = now - wrongAddressLoggedAt < QUIET_NANOS;
+      wrongAddressLoggedAt = isRepeated ? wrongAddressLoggedAt : now;
+      return isRepeated;
+    }
+    if (message.contains(" Cluster not in use ") || message.startsWith("Flush timeout, ")) {
       return true;
     }
     return (message.startsWith("Coordinated shutdown phase [cluster-exiting] timed out")

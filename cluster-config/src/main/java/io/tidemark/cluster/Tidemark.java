@@ -85,6 +85,7 @@ public final class Tidemark implements Extension {
         return new Tidemark(system);
       } catch (RuntimeException e) {
         // Otherwise it could join the Akka cluster, and the other nodes would rely on it.
+        CoordinatedShutdown.get(system).runAll(new StartFailed());
         system.terminate();
         throw e;
       }

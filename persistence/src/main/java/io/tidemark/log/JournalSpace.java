@@ -81,6 +81,7 @@ final class JournalSpace {
             Behaviors.receive(
                 (answering, answer) -> {
                   if (answer instanceof DeleteMessagesFailure failure) {
+                    answering.setLoggerName(JournalSpace.class);
                     answering
                         .getLog()
                         .warn(

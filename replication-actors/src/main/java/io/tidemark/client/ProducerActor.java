@@ -115,6 +115,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       SendQueue sends,
       Setup setup) {
     super(context);
+    context.setLoggerName(Producer.class);
     ClusterNodes nodes = setup.nodes();
     this.topic = topic;
     this.search = new TopicSearch(List.of(topic));

@@ -478,7 +478,8 @@ public class ReaderCore {
             "broker %d returned this error; see its log for the reason".formatted(broker))
         : new ReaderEffect.Trouble(
             ErrorCode.REQUEST_TIMED_OUT,
-            "broker %d does not answer; check that it runs and can be reached".formatted(broker));
+            "the replica on broker %d does not answer; it is starting, or its node is down or unreachable"
+                .formatted(broker));
   }
 
   /** The replicas that have all committed records. */
