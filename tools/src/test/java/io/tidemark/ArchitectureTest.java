@@ -48,7 +48,12 @@ class ArchitectureTest {
                   "record")),
           Map.entry(
               "journal.commit",
-              Set.of("journal.log", "journal.segment", "journal.files", "journal.metrics")),
+              Set.of(
+                  "dispatch",
+                  "journal.log",
+                  "journal.segment",
+                  "journal.files",
+                  "journal.metrics")),
           Map.entry(
               "journal.check",
               Set.of(
