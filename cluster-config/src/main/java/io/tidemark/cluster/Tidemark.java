@@ -83,7 +83,7 @@ public final class Tidemark implements Extension {
     public Tidemark createExtension(ActorSystem<?> system) {
       try {
         return new Tidemark(system);
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | Error e) {
         // Otherwise it could join the Akka cluster, and the other nodes would rely on it.
         CoordinatedShutdown.get(system).runAll(new StartFailed());
         system.terminate();
@@ -407,6 +407,7 @@ public final class Tidemark implements Extension {
             settings.quorum(),
             settings.controller(),
             place(QUORUM_JOURNAL),
+            () -> storage.directory().identity().clusterId().orElse(null),
             broker));
   }
 

@@ -37,11 +37,14 @@ import io.tidemark.replica.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
 import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.ReplicaMessage.HelloReply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A node's member of the controller quorum, either a voter or an observer. This actor runs {@link
@@ -89,6 +92,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private record ControllerTick() implements ReplicaMessage.Local {}
 
   /**
+   * @param clusterId returns the cluster of this node's directory; null while it has none
    * @param broker receives each new metadata image, and changes of the controller
    */
   public record Setup(
@@ -96,6 +100,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       QuorumSettings quorum,
       ControllerSettings controller,
       LogAccess.Place place,
+      Supplier<UUID> clusterId,
       ActorRef<BrokerMessage> broker) {}
 
   private static final Duration CONTROLLER_TICK = Duration.ofMillis(50);
@@ -163,8 +168,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(ReplicaMessage.Begin.class, m -> run(new QuorumInput.BeginArrived(m.message())))
         .onMessage(ReplicaMessage.End.class, m -> run(new QuorumInput.EndArrived(m.message())))
         .onMessage(ReplicaMessage.Hello.class, this::onHello)
-        .onMessage(
-            ReplicaMessage.HelloReply.class, m -> run(new QuorumInput.HelloAnswered(m.response())))
+        .onMessage(HelloReply.class, this::onHelloReply)
         .onMessage(Suspect.class, m -> run(new QuorumInput.Suspected(m.voterId())))
         .onMessage(CreateQuorum.class, m -> run(new QuorumInput.CreateRequested()))
         .onMessage(AddLateVoter.class, this::onAddLateVoter)
@@ -191,8 +195,23 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onHello(ReplicaMessage.Hello hello) {
     long token =
         pendingRequests.<HelloResponse>remember(
-            response -> hello.replyTo().tell(new ReplicaMessage.HelloReply(response)));
+            response -> hello.replyTo().tell(new HelloReply(response, setup.clusterId().get())));
     return run(new QuorumInput.HelloArrived(token, hello.request()));
+  }
+
+  /** The core must not hear of another cluster: it would force its own epoch on that cluster. */
+  private Behavior<ReplicaMessage> onHelloReply(HelloReply reply) {
+    HelloResponse from = reply.response();
+    UUID own = setup.clusterId().get();
+    if (own == null || reply.clusterId() == null || own.equals(reply.clusterId())) {
+      return run(new QuorumInput.HelloAnswered(from));
+    }
+    if (from.leaderId() == from.id()) {
+      // That controller rejects this node's broker, which tells the application why.
+      var way = transport.wayTo(from.address());
+      setup.broker().tell(new ControllerMoved(from.id(), from.address(), way));
+    }
+    return this;
   }
 
   private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk ask) {

@@ -2,10 +2,12 @@ package io.tidemark.wire;
 
 import akka.actor.typed.ActorRef;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.OptionalField;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import java.util.UUID;
 
 /**
  * Messages between the replicas of a partition, their clients and their peers. The sender chooses
@@ -84,7 +86,10 @@ public sealed interface ReplicaMessage {
   record Hello(QuorumMessage.HelloRequest request, ActorRef<HelloReply> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
-  record HelloReply(QuorumMessage.HelloResponse response)
+  /**
+   * @param clusterId of the answering node's directory; null before its first registration
+   */
+  record HelloReply(QuorumMessage.HelloResponse response, @OptionalField UUID clusterId)
       implements ReplicaMessage, ControlMessage {}
 
   /** A request to the active controller. Other nodes answer NOT_CONTROLLER. */

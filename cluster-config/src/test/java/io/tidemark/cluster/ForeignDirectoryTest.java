@@ -1,0 +1,60 @@
+package io.tidemark.cluster;
+
+import static io.tidemark.cluster.NumberedRecords.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.QuorumDescription;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An operator starts a node on a directory of another cluster. */
+@Tag("long")
+class ForeignDirectoryTest {
+  /** Above the epochs that a new cluster reaches when one node stops. */
+  private static final int HIGH_EPOCH = 5;
+
+  @TempDir private Path old;
+  @TempDir private Path live;
+
+  private static QuorumDescription quorumOf(LocalCluster cluster) {
+    return await(cluster.client().admin().describeQuorum());
+  }
+
+  /** Returns the last controller. After a restart it knows no leader, and asks for one. */
+  private int runOldCluster() {
+    try (LocalCluster cluster = new LocalCluster(old)) {
+      cluster.createTopic("orders", 1);
+      QuorumDescription quorum = quorumOf(cluster);
+      while (quorum.leaderEpoch() < HIGH_EPOCH) {
+        cluster.stop(quorum.leaderId());
+        cluster.start(quorum.leaderId());
+        cluster.awaitWhole("orders");
+        quorum = quorumOf(cluster);
+      }
+      cluster.crashAll();
+      return quorum.leaderId();
+    }
+  }
+
+  @Test
+  void the_node_is_refused_and_its_higher_epoch_causes_no_election() throws IOException {
+    int id = runOldCluster();
+    try (LocalCluster cluster = new LocalCluster(live)) {
+      cluster.createTopic("orders", 1);
+      cluster.stop(id);
+      Files.move(live.resolve("node-" + id), live.resolve("replaced"));
+      Files.move(old.resolve("node-" + id), live.resolve("node-" + id));
+      int epoch = quorumOf(cluster).leaderEpoch();
+
+      String reason = await(Tidemark.get(cluster.start(id)).refused());
+
+      assertTrue(reason.contains("belongs to cluster"), reason);
+      assertEquals(epoch, quorumOf(cluster).leaderEpoch());
+    }
+  }
+}
