@@ -107,10 +107,11 @@ public final class Consumer {
 
   /**
    * Starts a consumer's stream again after each failure, as Akka's {@code RestartSource} does. The
-   * control drains the consumer that runs at the time, and ends the restarts. After a stop, the
-   * source completes even if that consumer fails.
+   * control drains the consumer that runs at the time, and ends the restarts. A failure during the
+   * drain completes the source, and the group reads the uncommitted records again. The source fails
+   * only when the settings allow no further restart.
    *
-   * @param consumer creates the stream, including its commits
+   * @param consumer creates the stream, including its commits. If it throws, the source fails
    */
   public static <T> Source<T, Control> restartOnFailures(
       RestartSettings settings, Supplier<Source<T, Control>> consumer) {

@@ -23,9 +23,12 @@ final class ConsumerRestarts {
   private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
 
-  /** Null before the first start, and during a back-off. */
+  /**
+   * The latest consumer; null before the first. After a failure it may still be leaving its group.
+   */
   private Control current;
 
+  private boolean isRunning;
   private boolean isStopped;
 
   private ConsumerRestarts() {}
@@ -51,6 +54,7 @@ final class ConsumerRestarts {
 
   private synchronized NotUsed started(Control consumer, CompletionStage<Done> end) {
     current = consumer;
+    isRunning = true;
     end.whenComplete(
         (done, failure) -> {
           if (failure != null) {
@@ -61,17 +65,19 @@ final class ConsumerRestarts {
   }
 
   private synchronized void failed(Control consumer) {
+    // A consumer that was stopped does not leave its group by itself.
+    consumer.shutdown();
     if (current == consumer) {
-      current = null;
-    }
-    if (isStopped) {
-      kill.shutdown();
+      isRunning = false;
+      if (isStopped) {
+        kill.shutdown();
+      }
     }
   }
 
   private synchronized CompletionStage<Done> end(Function<Control, CompletionStage<Done>> how) {
     isStopped = true;
-    if (current == null) {
+    if (!isRunning) {
       kill.shutdown();
     }
     return askCurrent(how);

@@ -104,14 +104,15 @@ class ConsumerRestartsTest {
   }
 
   @Test
-  void a_failure_during_the_drain_ends_it() {
+  void a_failure_during_the_drain_ends_the_stream_and_the_consumer() {
     var consumer = consume("draining", Duration.ofHours(1), this::handleSlowly);
     await(handling);
     await(consumer.control().stop());
 
     handled.completeExceptionally(new IllegalStateException("the handler fails"));
 
-    await(consumer.streamCompletion());
+    await(consumer.drainAndShutdown());
+    await(firstConsumerEnded);
     assertEquals(1, starts.get());
   }
 }
