@@ -16,12 +16,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /**
  * Loads the classes that a node needs for its start, so that {@code bin/tidemark} can store them in
  * a class archive. It runs two nodes in this JVM, and replicates one record.
  */
 public final class TrainingRun {
+  private static final Pattern SETTING = Pattern.compile("(tidemark|akka|config)\\.");
   private static final int NODES = 2;
   private static final String TOPIC = "training";
   private static final String HOST = "127.0.0.1:";
@@ -32,6 +34,8 @@ public final class TrainingRun {
 
   /** Takes an empty directory. Ends the JVM with 0 if the record was replicated. */
   public static void main(String[] args) {
+    // Settings for the real node, as in JDK_JAVA_OPTIONS, could name its directory or its cluster.
+    System.getProperties().keySet().removeIf(name -> SETTING.matcher(name.toString()).lookingAt());
     Main.useOwnLogging();
     int code = 1;
     try {

@@ -102,7 +102,9 @@ public final class ForkedJava {
     Path unfinished = DIR.resolve("unfinished.jsa");
     Path nodes = Files.createTempDirectory(DIR, "nodes");
     Path list = DIR.resolve("classes.txt");
-    run("-XX:DumpLoadedClassList=" + list, TrainingRun.class.getName(), nodes.toString());
+    // The run would fail if it used this setting, which stands for those of a real node.
+    String foreign = "-Dtidemark.storage.directory=" + list.resolve("unusable");
+    run("-XX:DumpLoadedClassList=" + list, foreign, TrainingRun.class.getName(), nodes.toString());
     // Java 17 can crash if the list has a lambda twice.
     Files.write(list, Files.readAllLines(list).stream().distinct().toList());
     run("-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + unfinished);
