@@ -34,6 +34,7 @@ public final class Orders {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", config);
     Tidemark node = Tidemark.get(system);
     node.joinCluster(system::terminate);
+    node.refused().thenRun(system::terminate); // The directory belongs to another cluster.
     TidemarkClient tidemark = node.client();
     while (!isTopicThere(tidemark)) {
       Thread.sleep(500);
@@ -66,7 +67,7 @@ public final class Orders {
         System.out.println("not acknowledged: " + e.getCause().getMessage());
       }
     }
-    system.terminate();
+    System.exit(0); // The node stops in order, as on SIGTERM.
   }
 
   /** Three replicas need three nodes, so this fails until all of them run. */

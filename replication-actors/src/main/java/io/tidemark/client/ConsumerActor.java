@@ -23,6 +23,7 @@ import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.serialization.SerializationFailure;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
@@ -277,9 +278,12 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed: {}. A stream in Consumer.restartOnFailures starts again; any other stays stopped",
+              "Consumer of {} stopped because its stream failed: {}. {}",
               setup.subscription().text(),
-              ended.failure().toString());
+              ended.failure().toString(),
+              ended.failure() instanceof SerializationFailure
+                  ? "To get past such records, set tidemark.consumer.bad-records"
+                  : "It starts again only in Consumer.restartOnFailures or a RestartSource");
     }
     return stopping ? this : leave();
   }
