@@ -35,6 +35,11 @@
       <artifactId>tidemark-testkit</artifactId>
     </dependency>
     <dependency>
+      <!-- The test kit needs it, and this example uses the test kit outside of tests. -->
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>

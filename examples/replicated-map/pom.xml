@@ -23,6 +23,11 @@
       <artifactId>tidemark-testkit</artifactId>
     </dependency>
     <dependency>
+      <!-- The test kit needs it, and this example uses the test kit outside of tests. -->
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-stream-typed_${scala.binary}</artifactId>
     </dependency>
