@@ -107,7 +107,8 @@ final class ConsumingSnippets {
         IntStream.range(0, 3)
             .mapToObj(i -> new TopicPartition("orders", i))
             .toArray(TopicPartition[]::new);
-    Consumer.plainSource(settings, Subscriptions.assignmentFromEarliest(partitions))
+    var skipping = settings.withBadRecords(ConsumerSettings.BadRecords.SKIP);
+    Consumer.plainSource(skipping, Subscriptions.assignmentFromEarliest(partitions))
         .runForeach(record -> counts.merge(record.key(), 1L, Long::sum), system);
     return counts;
   }

@@ -278,8 +278,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       getContext()
           .getLog()
           .error(
-              "Consumer of {} stopped because its stream failed: {}. {}",
+              "Consumer of {}{} stopped because its stream failed: {}. {}",
               setup.subscription().text(),
+              isGroupUsed ? " in group " + setup.settings().groupId() : "",
               ended.failure().toString(),
               ended.failure() instanceof SerializationFailure
                   ? "To get past such records, set tidemark.consumer.bad-records"
