@@ -6,8 +6,6 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
-import akka.actor.typed.SpawnProtocol;
-import akka.actor.typed.javadsl.AskPattern;
 import com.typesafe.config.Config;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.ProducerCoreSettings;
@@ -50,7 +48,7 @@ public final class TidemarkClient {
   private final ClusterNodes nodes;
   private final Duration apiTimeout;
   private final Asking asking;
-  private final ActorRef<SpawnProtocol.Command> clients;
+  private final Spawner spawner;
   private final Set<Producer<?, ?>> producers = ConcurrentHashMap.newKeySet();
 
   public TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
@@ -63,9 +61,7 @@ public final class TidemarkClient {
     this.system = system;
     this.nodes = nodes;
     this.asking = new Asking(nodes, apiTimeout);
-    this.clients =
-        system.systemActorOf(
-            SpawnProtocol.create(), CLIENTS + "-" + UUID.randomUUID(), Props.empty());
+    this.spawner = new Spawner(system, CLIENTS + "-" + UUID.randomUUID());
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseServiceStop(), "tidemark-producers", this::closeProducers);
@@ -213,17 +209,7 @@ public final class TidemarkClient {
   }
 
   <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
-    return AskPattern.<SpawnProtocol.Command, ActorRef<T>>ask(
-            clients,
-            replyTo -> new SpawnProtocol.Spawn<>(behavior, "", Props.empty(), replyTo),
-            DESCRIBE,
-            system.scheduler())
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    new IllegalStateException(
-                        "actor system '%s' is terminated or shutting down".formatted(system.name()),
-                        failure)));
+    return spawner.spawn(behavior);
   }
 
   /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */

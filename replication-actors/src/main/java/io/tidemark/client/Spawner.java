@@ -1,0 +1,68 @@
+package io.tidemark.client;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/**
+ * Starts a client's actors, from any thread. A start has no time limit, because a pause of the
+ * process would exceed it. It fails only when the actor system ends.
+ */
+final class Spawner {
+  private record Spawn<T>(Behavior<T> behavior, CompletableFuture<ActorRef<T>> started) {
+    void in(ActorContext<?> context) {
+      started.complete(context.spawnAnonymous(behavior));
+    }
+  }
+
+  private final String systemName;
+  private final ActorRef<Spawn<?>> parent;
+  private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasEnded;
+
+  Spawner(ActorSystem<?> system, String name) {
+    this.systemName = system.name();
+    Behavior<Spawn<?>> behavior =
+        Behaviors.receive(
+            (context, spawn) -> {
+              spawn.in(context);
+              return Behaviors.same();
+            },
+            (context, signal) -> {
+              if (signal instanceof PostStop) {
+                hasEnded = true;
+                pending.forEach(this::fail);
+              }
+              return Behaviors.same();
+            });
+    this.parent = system.systemActorOf(behavior, name, Props.empty());
+  }
+
+  <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
+    CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
+    pending.add(started);
+    started.whenComplete((actor, failure) -> pending.remove(started));
+    if (hasEnded) {
+      fail(started);
+    } else {
+      parent.tell(new Spawn<>(behavior, started));
+    }
+    // On another thread, because the application's code must not block the parent.
+    return started.thenApplyAsync(Function.identity());
+  }
+
+  private void fail(CompletableFuture<?> start) {
+    start.completeExceptionally(
+        new IllegalStateException(
+            "actor system '%s' is terminated or shutting down".formatted(systemName)));
+  }
+}
