@@ -48,12 +48,7 @@ class ArchitectureTest {
                   "record")),
           Map.entry(
               "journal.commit",
-              Set.of(
-                  "dispatch",
-                  "journal.log",
-                  "journal.segment",
-                  "journal.files",
-                  "journal.metrics")),
+              Set.of("journal.log", "journal.segment", "journal.files", "journal.metrics")),
           Map.entry(
               "journal.check",
               Set.of(

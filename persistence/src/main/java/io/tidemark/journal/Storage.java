@@ -38,7 +38,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadFactory;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +61,7 @@ public final class Storage implements Extension {
     public Storage createExtension(ExtendedActorSystem system) {
       Config config = system.settings().config();
       StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
-      Storage storage = new Storage(settings(config), counters, system.threadFactory());
+      Storage storage = new Storage(settings(config), counters);
       LastStates lastStates = LastStates.get(system);
       system.registerOnTermination(() -> storage.close(lastStates.all()));
       return storage;
@@ -71,7 +70,6 @@ public final class Storage implements Extension {
 
   private final StorageSettings settings;
   private final StorageCounters counters;
-  private final ThreadFactory writerThreads;
   private final StorageDirectory directory;
   private final SegmentLogs logs;
   private final SnapshotFiles snapshots;
@@ -85,8 +83,7 @@ public final class Storage implements Extension {
   private final Scrub scrub;
   private volatile DamageListener damages = (id, damage) -> {};
 
-  private Storage(StorageSettings settings, StorageCounters counters, ThreadFactory writerThreads) {
-    this.writerThreads = writerThreads;
+  private Storage(StorageSettings settings, StorageCounters counters) {
     this.settings = settings;
     this.counters = counters;
     this.directory = StorageDirectory.open(settings.directory(), settings.brokerId());
@@ -267,7 +264,7 @@ public final class Storage implements Extension {
       ahead = new WriteAhead(files, settings.writeAheadBytes(), threads.settling());
     }
     GroupCommit commit = new GroupCommit(logs, buffers, policy, ahead, unforced::add, counters);
-    return new JournalWriter(name, writerThreads, commit, settings.queue());
+    return new JournalWriter(name, commit, settings.queue());
   }
 
   /** Sets the listener for damage that the scrub finds. Replaces the previous listener. */

@@ -15,12 +15,11 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
  * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
- * Its writer lets one thread at a time use it.
+ * Only its writer's thread uses it.
  *
  * <p>With {@code each-commit}, a group that touches a single log flushes that log. In a larger
  * group, small writes also go into the write-ahead file, and one flush covers them all. Large
@@ -90,13 +89,6 @@ public final class GroupCommit {
   }
 
   public void commit(List<Task> tasks) {
-    commit(tasks, Runnable::run);
-  }
-
-  /**
-   * @param answering runs the step that completes the tasks, on this thread
-   */
-  void commit(List<Task> tasks, Executor answering) {
     Map<SegmentLog, Written> group = new LinkedHashMap<>();
     Map<Task, Throwable> refused = new IdentityHashMap<>();
     for (Task task : tasks) {
@@ -117,12 +109,10 @@ public final class GroupCommit {
             attempt(written, () -> log.acknowledge(written.lastSequenceNr));
           }
         });
-    tasks.forEach(this::recycle);
-    answering.execute(() -> tasks.forEach(task -> complete(task, group, refused)));
-  }
-
-  boolean flushes() {
-    return policy == FlushPolicy.EACH_COMMIT;
+    for (Task task : tasks) {
+      recycle(task);
+      complete(task, group, refused);
+    }
   }
 
   private void count(Collection<Written> group, long forceNanos) {

@@ -1,6 +1,5 @@
 package io.tidemark.journal.commit;
 
-import io.tidemark.dispatch.Trampoline;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
 import io.tidemark.journal.segment.AtomicEntries;
@@ -15,8 +14,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,16 +76,11 @@ public final class JournalWriter {
   /** Whether the writer's thread, or a caller of commitNow, is using the logs. */
   private boolean busy;
 
-  /**
-   * Creates a writer and starts its thread.
-   *
-   * @param threads the actor system's factory, which handles fatal errors of actors on this thread
-   */
-  public JournalWriter(String name, ThreadFactory threads, GroupCommit commit, QueueLimits limits) {
+  /** Creates a writer and starts its thread. */
+  public JournalWriter(String name, GroupCommit commit, QueueLimits limits) {
     this.commit = commit;
     this.limits = limits;
-    this.thread = threads.newThread(this::run);
-    thread.setName(name);
+    this.thread = new Thread(this::run, name);
     thread.setDaemon(true);
     thread.start();
   }
@@ -205,37 +197,20 @@ public final class JournalWriter {
   private void run() {
     for (Round round = take(); !round.isEmpty(); round = take()) {
       if (!round.small.isEmpty()) {
-        commit(round.small, round.last == null ? this::answer : Runnable::run);
+        commit(round.small);
       }
       if (round.last != null && round.last.action != null) {
         act(round.last);
       } else if (round.last != null) {
-        commit(List.of(round.last), Runnable::run);
+        commit(List.of(round.last));
       }
     }
   }
 
-  /**
-   * If no write waits, this thread also runs the actors that get the answers. That saves waking
-   * another thread, see {@link Trampoline}. It does so only after a flush: otherwise these actors
-   * could not use {@link #commitNow} for their next writes.
-   */
-  private void answer(Runnable completion) {
-    if (commit.flushes() && hasNothingQueued()) {
-      Trampoline.run(completion);
-    } else {
-      completion.run();
-    }
-  }
-
-  private synchronized boolean hasNothingQueued() {
-    return queue.isEmpty();
-  }
-
   /** Catches every error, so that the writer keeps running and every task completes. */
-  private void commit(List<Task> writes, Executor answering) {
+  private void commit(List<Task> writes) {
     try {
-      commit.commit(writes, answering);
+      commit.commit(writes);
     } catch (RuntimeException | Error e) {
       LOG.error(
           "Group commit of {} writes failed, and it is unknown which of them are on disk; their persistent actors stop and must recover",

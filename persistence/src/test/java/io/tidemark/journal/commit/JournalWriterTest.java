@@ -2,12 +2,9 @@ package io.tidemark.journal.commit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.actor.testkit.typed.javadsl.ActorTestKit;
-import akka.actor.typed.DispatcherSelector;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.metrics.StorageMetrics;
@@ -18,11 +15,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -68,7 +63,7 @@ class JournalWriterTest {
               }
             },
             StorageMetrics.NONE);
-    JournalWriter writer = new JournalWriter("writer-under-test", Thread::new, commit, limits);
+    JournalWriter writer = new JournalWriter("writer-under-test", commit, limits);
     writers.add(writer);
     return writer;
   }
@@ -262,43 +257,5 @@ class JournalWriterTest {
     fixture.log("a").read(1, entry -> forcedBefore.add(entry.durableSequenceNr()));
 
     assertEquals(List.of(0L, 1L, 2L, 3L), forcedBefore);
-  }
-
-  /** The thread on which a task of the dispatcher runs, if the write's completion submits it. */
-  private String threadAfterWrite(JournalWriter writer, Executor dispatcher, boolean moreWaits)
-      throws Exception {
-    CountDownLatch release = hang(writer);
-    CompletableFuture<String> thread =
-        write(writer, UUID.randomUUID().toString(), 1)
-            .thenApplyAsync(done -> Thread.currentThread().getName(), dispatcher);
-    if (moreWaits) {
-      writer.run(() -> null);
-    }
-    release.countDown();
-    return thread.get(30, TimeUnit.SECONDS);
-  }
-
-  @Test
-  void the_writer_runs_the_actors_that_it_answers_after_a_flush_if_nothing_waits()
-      throws Exception {
-    JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
-    ActorTestKit kit = ActorTestKit.create();
-    try {
-      Executor dispatcher =
-          kit.system().dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.dispatcher"));
-      // A busy machine can use up the time that a thread has for such tasks.
-      List<String> threads = new ArrayList<>();
-      while (!threads.contains("writer-under-test") && threads.size() < 100) {
-        threads.add(threadAfterWrite(writer, dispatcher, false));
-      }
-
-      assertTrue(threads.contains("writer-under-test"), threads.toString());
-      assertNotEquals("writer-under-test", threadAfterWrite(writer, dispatcher, true));
-      assertNotEquals(
-          "writer-under-test",
-          threadAfterWrite(writer(FlushPolicy.OS, TWO_ENTRIES), dispatcher, false));
-    } finally {
-      kit.shutdownTestKit();
-    }
   }
 }
