@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class ForkedJava {
   private static final Path DIR = Path.of("target", "class-archive").toAbsolutePath();
   private static final Path ARCHIVE = DIR.resolve("node.jsa");
-  private static final long PATIENCE_SECONDS = 180;
+  private static final long PATIENCE_SECONDS = 120;
 
   private ForkedJava() {}
 
