@@ -106,12 +106,14 @@ public final class Consumer {
   }
 
   /**
-   * Starts a consumer's stream again after each failure, as Akka's {@code RestartSource} does. The
-   * control drains the consumer that runs at the time, and ends the restarts. A failure during the
-   * drain completes the source, and the group reads the uncommitted records again. The source fails
-   * only when the settings allow no further restart.
+   * Restarts a consumer's stream after each failure, like Akka's {@code RestartSource}. Use the
+   * materialized control to drain the current consumer and to end the restarts.
    *
-   * @param consumer creates the stream, including its commits. If it throws, the source fails
+   * <p>If the stream fails while it drains, this source completes normally. The group then reads
+   * the uncommitted records again. This source fails when {@code settings} allow no further
+   * restart.
+   *
+   * @param consumer creates the stream, including its commits. If it throws, this source fails
    */
   public static <T> Source<T, Control> restartOnFailures(
       RestartSettings settings, Supplier<Source<T, Control>> consumer) {

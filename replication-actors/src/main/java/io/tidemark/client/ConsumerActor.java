@@ -284,7 +284,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               ended.failure().toString(),
               ended.failure() instanceof SerializationFailure
                   ? "To get past such records, set tidemark.consumer.bad-records"
-                  : "It starts again only in Consumer.restartOnFailures or a RestartSource");
+                  : "To restart it automatically, use Consumer.restartOnFailures");
     }
     return stopping ? this : leave();
   }

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 /**
  * Controls a consumer that is restarted after failures. Thread-safe.
  *
- * <p>Invariant: after a stop, the stream completes. A running consumer completes it when it has
- * drained. If none runs, or the running one fails, the kill switch completes it.
+ * <p>Invariant: the stream always completes after a stop. Normally the consumer completes it by
+ * draining. During a back-off, or if the drain fails, the kill switch completes it.
  */
 final class ConsumerRestarts {
   private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");

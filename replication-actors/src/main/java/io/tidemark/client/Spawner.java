@@ -14,8 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Starts a client's actors, from any thread. A start has no time limit, because a pause of the
- * process would exceed it. It fails only when the actor system ends.
+ * Spawns a client's actors. Thread-safe.
+ *
+ * <p>It uses no ask timeout, because a long pause of the JVM would then fail a healthy consumer.
+ * Spawning fails only when the actor system terminates.
  */
 final class Spawner {
   private record Spawn<T>(Behavior<T> behavior, CompletableFuture<ActorRef<T>> started) {

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 
 /**
  * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
- * Only its writer's thread uses it.
+ * Not thread-safe: {@link JournalWriter} serializes the calls.
  *
  * <p>With {@code each-commit}, a group that touches a single log flushes that log. In a larger
  * group, small writes also go into the write-ahead file, and one flush covers them all. Large
