@@ -32,6 +32,19 @@ class BenchTest {
   }
 
   @Test
+  void restarted_nodes_serve_the_whole_backlog() throws Exception {
+    CommandLineProcess bench =
+        start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    JsonNode found = bench.json();
+    assertTrue(found.get("recordsPerSecond").intValue() > 0, found::toString);
+    assertEquals(0, found.get("lost").intValue());
+    assertTrue(bench.childrenSeen() >= 6, "children seen: " + bench.childrenSeen());
+    bench.assertNothingLeft();
+  }
+
+  @Test
   void a_node_that_ends_by_itself_is_told_with_the_end_of_its_log() throws Exception {
     CommandLineProcess bench =
         start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");

@@ -2,6 +2,7 @@ package io.tidemark.cli.bench;
 
 import static io.tidemark.cli.local.Answers.await;
 
+import io.tidemark.common.PartitionState;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -50,6 +51,11 @@ final class ReadCommand implements Callable<Integer> {
       description = "Reads source names from standard input. Measures each one, and prints JSON.")
   private boolean turns;
 
+  @Option(
+      names = "--restart",
+      description = "Kills and restarts all nodes before reading, so that new processes serve it.")
+  private boolean restart;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
@@ -72,6 +78,7 @@ final class ReadCommand implements Callable<Integer> {
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("source", name);
     parameters.put("backlog", backlog);
+    parameters.put("restarted", restart ? "yes" : "no");
     load.addTo(parameters);
     time.addTo(parameters);
     cluster.addTo(parameters);
@@ -85,9 +92,34 @@ final class ReadCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     Tally written = write(bench);
+    if (restart) {
+      restartNodes(bench);
+    }
     Figures figures = turns ? readInTurns(bench, written) : read(bench, written, source);
     Kept.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
     return figures;
+  }
+
+  /** Returns when the preferred replicas lead again, so that all nodes share the work. */
+  private static void restartNodes(BenchCluster bench) throws Exception {
+    bench.nodes().killAll();
+    bench.nodes().startAll();
+    List<PartitionState> partitions = bench.processes().awaitInSync("restart", TOPIC).partitions();
+    for (int i = 0; i < partitions.size(); i++) {
+      if (!isLedByPreferred(partitions.get(i))) {
+        await(bench.client().admin().electPreferredLeader(TOPIC, i));
+      }
+    }
+    bench
+        .processes()
+        .awaitTopic(
+            "leaders",
+            TOPIC,
+            it -> it.partitions().stream().allMatch(ReadCommand::isLedByPreferred));
+  }
+
+  private static boolean isLedByPreferred(PartitionState partition) {
+    return partition.leader() == partition.replicas().get(0);
   }
 
   private Figures readInTurns(BenchCluster bench, Tally written) throws Exception {

@@ -27,6 +27,10 @@ final class BacklogRun {
   /** Prints one measurement, or with turns one for each line of standard input. */
   static void run(String contestant, Plan plan, Peer peer, Nodes nodes) throws Exception {
     new BacklogRun(plan, peer).write();
+    if (plan.restart) {
+      nodes.restart();
+      peer.awaitRestart(nodes);
+    }
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (int turn = 0; plan.turns ? in.readLine() != null : turn == 0; turn++) {

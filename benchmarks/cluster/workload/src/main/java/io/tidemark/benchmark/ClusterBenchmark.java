@@ -27,6 +27,7 @@ import picocli.CommandLine.ParseResult;
 public final class ClusterBenchmark implements Callable<Integer> {
   private static final String TIDEMARK = "tidemark";
   private static final String COMMITTABLE = "tidemark-committable";
+  private static final String KAFKA_COMMITTING = "kafka-committing";
   private static final List<String> PEERS = List.of("kafka", "jraft", "ratis");
 
   /** The Raft libraries have no consumers and no transactions. */
@@ -40,7 +41,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
   @Option(
       names = "--against",
       split = ",",
-      description = "Some of kafka, jraft and ratis, for read kafka alone; default: all")
+      description =
+          "Some of kafka, jraft and ratis; default: all. For read: kafka (default), kafka-committing")
   private List<String> against;
 
   @Option(names = "--peers-only", description = "Leaves Tidemark itself out")
@@ -87,9 +89,10 @@ public final class ClusterBenchmark implements Callable<Integer> {
     boolean reads = plan.workload == Plan.Workload.READ;
     List<String> peers = reads || plan.workload == Plan.Workload.TRANSACTIONS ? READERS : PEERS;
     List<String> contestants = new ArrayList<>(against == null ? peers : against);
+    List<String> allowed = reads ? List.of("kafka", KAFKA_COMMITTING) : peers;
     for (String peer : contestants) {
-      if (!peers.contains(peer)) {
-        throw new IllegalArgumentException("--against takes some of " + peers + ", not " + peer);
+      if (!allowed.contains(peer)) {
+        throw new IllegalArgumentException("--against takes some of " + allowed + ", not " + peer);
       }
     }
     if (!peersOnly) {
@@ -153,7 +156,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
         .with("workload", plan.workload.toString());
   }
 
-  private List<String> peer(String name) {
+  private List<String> peer(String contestant) {
+    boolean commits = contestant.equals(KAFKA_COMMITTING);
+    String name = commits ? "kafka" : contestant;
     Path target = home().resolve("benchmarks/cluster").resolve(name).resolve("target");
     List<String> command =
         new ArrayList<>(
@@ -166,6 +171,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
                 target.resolve("classes") + ":" + target.resolve("lib") + "/*",
                 "io.tidemark.benchmark." + name + ".Main"));
     command.addAll(plan.arguments());
+    command.add("--commits=" + commits);
     return command;
   }
 
@@ -191,6 +197,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
       command.add("--linger=0");
     } else if (plan.workload == Plan.Workload.READ) {
       command.add("--backlog=" + plan.backlog);
+      command.add("--restart=" + plan.restart);
       command.add(plan.turns ? "--turns" : "--source=" + sourceOf(contestant));
     }
     return command;

@@ -30,6 +30,11 @@ public interface Peer extends AutoCloseable {
     throw new UnsupportedOperationException("no consumer for this contestant");
   }
 
+  /** Waits until all replicas are in sync again, and the preferred ones lead. */
+  default void awaitRestart(Nodes nodes) throws Exception {
+    throw new UnsupportedOperationException("no restart for this contestant");
+  }
+
   /** How many records the cluster has, asked of the partitions' leaders. */
   long stored() throws Exception;
 

@@ -87,6 +87,15 @@ public final class Plan {
   public boolean turns;
 
   @Option(
+      names = "--restart",
+      description = "For read: kills and restarts all nodes after the backlog is written")
+  public boolean restart;
+
+  /** Set for one contestant's process: whether its consumer commits what it has read. */
+  @Option(names = "--commits", hidden = true)
+  public boolean commits;
+
+  @Option(
       names = "--directory",
       description = "Where the nodes write, removed afterwards; default: ${DEFAULT-VALUE}")
   public Path directory =
@@ -106,8 +115,8 @@ public final class Plan {
   }
 
   void check() {
-    if (turns && workload != Workload.READ) {
-      throw new IllegalArgumentException("--turns works only with the workload read");
+    if ((turns || restart) && workload != Workload.READ) {
+      throw new IllegalArgumentException("--turns and --restart work only with the workload read");
     }
     if (flush == Flush.DEFAULTS && workload != Workload.TRANSACTIONS) {
       throw new IllegalArgumentException("--flush defaults works only with transactions");
@@ -138,6 +147,7 @@ public final class Plan {
         "--rate=" + rate,
         "--backlog=" + backlog,
         "--turns=" + turns,
+        "--restart=" + restart,
         "--directory=" + directory);
   }
 }

@@ -4,7 +4,6 @@ import io.tidemark.benchmark.Nodes;
 import io.tidemark.benchmark.Peer;
 import io.tidemark.benchmark.Plan;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -12,30 +11,27 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
 /** Three combined nodes, and an idempotent producer with acks=all. */
 final class KafkaPeer implements Peer {
   private static final String TOPIC = "records";
-
-  /** Faster with small records than the default of 500. */
-  private static final int POLLED_RECORDS = 10_000;
 
   private final Plan plan;
   private final String servers;
@@ -125,19 +121,28 @@ final class KafkaPeer implements Peer {
     }
     NewTopic topic = new NewTopic(TOPIC, plan.partitions, (short) Nodes.COUNT).configs(settings);
     admin.createTopics(List.of(topic)).all().get();
+    nodes.await("all replicas in sync", () -> all(KafkaPeer::isInSync));
+  }
+
+  @Override
+  public void awaitRestart(Nodes nodes) throws Exception {
+    nodes.await("three brokers", () -> admin.describeCluster().nodes().get().size() == Nodes.COUNT);
     nodes.await(
-        "all replicas in sync",
-        () ->
-            admin
-                    .describeTopics(List.of(TOPIC))
-                    .topicNameValues()
-                    .get(TOPIC)
-                    .get()
-                    .partitions()
-                    .stream()
-                    .filter(it -> it.leader() != null && it.isr().size() == Nodes.COUNT)
-                    .count()
-                == plan.partitions);
+        "the preferred leaders",
+        () -> {
+          admin.electLeaders(ElectionType.PREFERRED, Set.copyOf(partitions())).partitions().get();
+          return all(it -> isInSync(it) && it.leader().id() == it.replicas().get(0).id());
+        });
+  }
+
+  private static boolean isInSync(TopicPartitionInfo partition) {
+    return partition.leader() != null && partition.isr().size() == Nodes.COUNT;
+  }
+
+  private boolean all(Predicate<TopicPartitionInfo> condition) throws Exception {
+    List<TopicPartitionInfo> found =
+        admin.describeTopics(List.of(TOPIC)).topicNameValues().get(TOPIC).get().partitions();
+    return found.stream().filter(condition).count() == plan.partitions;
   }
 
   private static Map<String, Object> settings(Plan plan, String servers) {
@@ -180,34 +185,7 @@ final class KafkaPeer implements Peer {
 
   @Override
   public void read(long records, Runnable read) {
-    Map<String, Object> settings =
-        Map.of(
-            "bootstrap.servers", servers,
-            "enable.auto.commit", false,
-            "max.poll.records", POLLED_RECORDS);
-    try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer =
-        new KafkaConsumer<>(settings, new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
-      consumer.assign(partitions());
-      while (!Thread.currentThread().isInterrupted()) {
-        readOnce(consumer, records, read);
-      }
-      // Else it could not take leave of the nodes.
-      Thread.interrupted();
-    }
-  }
-
-  private void readOnce(
-      KafkaConsumer<ByteBuffer, ByteBuffer> consumer, long records, Runnable read) {
-    consumer.seekToBeginning(partitions());
-    try {
-      for (long left = records; left > 0; ) {
-        ConsumerRecords<ByteBuffer, ByteBuffer> polled = consumer.poll(Duration.ofSeconds(1));
-        polled.forEach(record -> read.run());
-        left -= polled.count();
-      }
-    } catch (InterruptException e) {
-      Thread.currentThread().interrupt();
-    }
+    new KafkaRereader(servers, partitions(), plan.commits).read(records, read);
   }
 
   private List<TopicPartition> partitions() {

@@ -1,0 +1,78 @@
+package io.tidemark.benchmark.kafka;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
+
+/** Reads a backlog again and again with one Kafka consumer. */
+final class KafkaRereader {
+  /** Faster with small records than the default of 500. */
+  private static final int POLLED_RECORDS = 10_000;
+
+  /** The same pause as Tidemark's committer makes. */
+  private static final long BETWEEN_COMMITS_NANOS = Duration.ofMillis(20).toNanos();
+
+  private final KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
+  private final List<TopicPartition> partitions;
+  private final boolean commits;
+  private boolean isCommitting;
+  private long lastCommit = System.nanoTime();
+
+  /**
+   * @param commits whether it commits its position, with one commit in flight at a time
+   */
+  KafkaRereader(String servers, List<TopicPartition> partitions, boolean commits) {
+    Map<String, Object> settings = new HashMap<>();
+    settings.put("bootstrap.servers", servers);
+    settings.put("enable.auto.commit", false);
+    settings.put("max.poll.records", POLLED_RECORDS);
+    if (commits) {
+      settings.put("group.id", "read");
+    }
+    this.consumer =
+        new KafkaConsumer<>(settings, new ByteBufferDeserializer(), new ByteBufferDeserializer());
+    this.partitions = partitions;
+    this.commits = commits;
+  }
+
+  /** Reads until the thread is interrupted, and then closes the consumer. */
+  void read(long records, Runnable read) {
+    try (consumer) {
+      consumer.assign(partitions);
+      while (!Thread.currentThread().isInterrupted()) {
+        readOnce(records, read);
+      }
+      // Otherwise the consumer could not close its connections in order.
+      Thread.interrupted();
+    }
+  }
+
+  private void readOnce(long records, Runnable read) {
+    consumer.seekToBeginning(partitions);
+    try {
+      for (long left = records; left > 0; ) {
+        ConsumerRecords<ByteBuffer, ByteBuffer> polled = consumer.poll(Duration.ofSeconds(1));
+        polled.forEach(record -> read.run());
+        left -= polled.count();
+        commitIfDue();
+      }
+    } catch (InterruptException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void commitIfDue() {
+    if (commits && !isCommitting && System.nanoTime() - lastCommit >= BETWEEN_COMMITS_NANOS) {
+      isCommitting = true;
+      lastCommit = System.nanoTime();
+      consumer.commitAsync((offsets, failure) -> isCommitting = false);
+    }
+  }
+}
