@@ -2,12 +2,14 @@ package io.tidemark.cluster;
 
 import static io.tidemark.cluster.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.QuorumDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,9 +48,7 @@ class ForeignDirectoryTest {
     int id = runOldCluster();
     try (LocalCluster cluster = new LocalCluster(live)) {
       cluster.createTopic("orders", 1);
-      cluster.stop(id);
-      Files.move(live.resolve("node-" + id), live.resolve("replaced"));
-      Files.move(old.resolve("node-" + id), live.resolve("node-" + id));
+      replaceDirectory(cluster, id);
       int epoch = quorumOf(cluster).leaderEpoch();
 
       String reason = await(Tidemark.get(cluster.start(id)).refused());
@@ -56,5 +56,44 @@ class ForeignDirectoryTest {
       assertTrue(reason.contains("belongs to cluster"), reason);
       assertEquals(epoch, quorumOf(cluster).leaderEpoch());
     }
+  }
+
+  /**
+   * A cluster was set up anew at the same addresses, and a node gets its old disk back. Both logs
+   * begin with the same epoch, so the leader cannot tell them apart.
+   */
+  @Test
+  void a_former_follower_copies_no_metadata_of_the_live_cluster() throws IOException {
+    try (LocalCluster cluster = new LocalCluster(live)) {
+      cluster.createTopic("orders", 1);
+      int formerLeader = quorumOf(cluster).leaderId();
+      cluster.crashAll();
+      for (int id : LocalCluster.IDS) {
+        Files.move(live.resolve("node-" + id), old.resolve("node-" + id));
+        cluster.start(id);
+      }
+      cluster.awaitTopic(null, it -> it.unfenced().size() == LocalCluster.IDS.size());
+      cluster.createTopic("payments", 1);
+      // The follower will fetch from the address of its former leader.
+      for (int leader; (leader = quorumOf(cluster).leaderId()) != formerLeader; ) {
+        cluster.stop(leader);
+        cluster.start(leader);
+        cluster.awaitWhole("payments");
+      }
+      int id = formerLeader % 3 + 1;
+      replaceDirectory(cluster, id);
+
+      Tidemark foreign = Tidemark.get(cluster.start(id));
+      await(foreign.refused());
+
+      assertEquals(List.of(), quorumOf(cluster).observers());
+      assertFalse(foreign.broker().image().topicsByName().containsKey("payments"));
+    }
+  }
+
+  private void replaceDirectory(LocalCluster cluster, int id) throws IOException {
+    cluster.stop(id);
+    Files.move(live.resolve("node-" + id), live.resolve("replaced"));
+    Files.move(old.resolve("node-" + id), live.resolve("node-" + id));
   }
 }

@@ -38,6 +38,7 @@ import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
 import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.HelloReply;
+import io.tidemark.wire.ReplicaMessage.QuorumAsk;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -129,7 +130,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     this.quorum = new QuorumCore(setup.member(), setup.quorum());
     this.controller = new ControllerCore(setup.controller());
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
-    this.transport = new QuorumTransport(context, quorum::addressOf);
+    this.transport = new QuorumTransport(context, quorum::addressOf, setup.clusterId());
     this.lateVoters = new LateVoters(setup.member());
     this.log =
         new LogAccess(
@@ -152,6 +153,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   public Receive<ReplicaMessage> createReceive() {
     return newReceiveBuilder()
         .onMessage(ReplicaMessage.Ask.class, this::onAsk)
+        .onMessage(QuorumAsk.class, m -> transport.isForeign(m.clusterId()) ? this : onAsk(m.ask()))
         .onMessage(
             ReplicaMessage.Reply.class,
             m -> run(new QuorumInput.Answered(m.requestId(), m.response())))
@@ -202,8 +204,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   /** The core must not hear of another cluster: it would force its own epoch on that cluster. */
   private Behavior<ReplicaMessage> onHelloReply(HelloReply reply) {
     HelloResponse from = reply.response();
-    UUID own = setup.clusterId().get();
-    if (own == null || reply.clusterId() == null || own.equals(reply.clusterId())) {
+    if (!transport.isForeign(reply.clusterId())) {
       return run(new QuorumInput.HelloAnswered(from));
     }
     if (from.leaderId() == from.id()) {
@@ -371,10 +372,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       reads.answer(read);
     } else if (effect instanceof ReplicaEffect.Send send) {
-      transport.send(
-          send.to(),
-          new ReplicaMessage.Ask(
-              send.requestId(), send.request(), getContext().getSelf().narrow()));
+      transport.ask(send);
     } else if (effect instanceof ReplicaEffect.Answer answer) {
       pendingRequests.answer(answer.token(), answer.response());
     } else if (effect instanceof ReplicaEffect.Report report) {

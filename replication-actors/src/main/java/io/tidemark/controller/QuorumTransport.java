@@ -6,13 +6,16 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.quorum.QuorumEffect;
+import io.tidemark.replica.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
 /** Sends messages to other members of the quorum. */
 final class QuorumTransport {
@@ -23,12 +26,18 @@ final class QuorumTransport {
 
   private final ActorContext<ReplicaMessage> context;
   private final IntFunction<String> addresses;
+  private final Supplier<UUID> clusterId;
   private final Map<String, ActorSelection> members = new HashMap<>();
 
   /**
    * @param addresses returns a member's address; null when unknown
+   * @param clusterId returns the cluster of this node's directory; null while it has none
    */
-  QuorumTransport(ActorContext<ReplicaMessage> context, IntFunction<String> addresses) {
+  QuorumTransport(
+      ActorContext<ReplicaMessage> context,
+      IntFunction<String> addresses,
+      Supplier<UUID> clusterId) {
+    this.clusterId = clusterId;
     this.context = context;
     this.addresses = addresses;
   }
@@ -45,6 +54,19 @@ final class QuorumTransport {
     } else {
       throw new IllegalArgumentException("unknown message " + effect);
     }
+  }
+
+  /** Sends a request for the metadata log. */
+  void ask(ReplicaEffect.Send send) {
+    var ask = new ReplicaMessage.Ask(send.requestId(), send.request(), context.getSelf().narrow());
+    UUID own = clusterId.get();
+    send(send.to(), own == null ? ask : new ReplicaMessage.QuorumAsk(own, ask));
+  }
+
+  /** Whether a sender belongs to another cluster. A new directory belongs to none yet. */
+  boolean isForeign(UUID ofSender) {
+    UUID own = clusterId.get();
+    return own != null && ofSender != null && !own.equals(ofSender);
   }
 
   void send(int to, ReplicaMessage message) {

@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.wire.ReplicaMessage.Ask;
 import java.io.IOException;
 import java.io.NotSerializableException;
 
@@ -27,6 +28,8 @@ import java.io.NotSerializableException;
 public final class ControlSerializer extends SerializerWithStringManifest {
   private static final int IDENTIFIER = 7_216_003;
 
+  private record EncodedAsk(String manifest, byte[] bytes) {}
+
   private final ClassLoader loader;
   private final ObjectMapper mapper;
 
@@ -36,7 +39,36 @@ public final class ControlSerializer extends SerializerWithStringManifest {
         CBORMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .addModule(refs(ActorRefResolver.get(Adapter.toTyped(system))))
+            .addModule(asks(new WireSerializer(system)))
             .build();
+  }
+
+  /** An {@link Ask} inside a control message keeps its binary format, after its manifest. */
+  private static SimpleModule asks(WireSerializer wire) {
+    return new SimpleModule()
+        .addSerializer(
+            Ask.class,
+            new StdScalarSerializer<>(Ask.class) {
+              private static final long serialVersionUID = 1L;
+
+              @Override
+              public void serialize(Ask ask, JsonGenerator out, SerializerProvider provider)
+                  throws IOException {
+                out.writeObject(new EncodedAsk(wire.manifest(ask), wire.toBinary(ask)));
+              }
+            })
+        .addDeserializer(
+            Ask.class,
+            new StdScalarDeserializer<>(Ask.class) {
+              private static final long serialVersionUID = 1L;
+
+              @Override
+              public Ask deserialize(JsonParser in, DeserializationContext context)
+                  throws IOException {
+                EncodedAsk encoded = context.readValue(in, EncodedAsk.class);
+                return (Ask) wire.fromBinary(encoded.bytes(), encoded.manifest());
+              }
+            });
   }
 
   @SuppressWarnings("rawtypes")

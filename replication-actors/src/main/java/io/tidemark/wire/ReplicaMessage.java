@@ -74,6 +74,12 @@ public sealed interface ReplicaMessage {
     }
   }
 
+  /**
+   * An {@link Ask} from one member of the quorum to another. A member of another cluster ignores
+   * it, so that the metadata logs of two clusters never mix (as with the cluster ID in KIP-595).
+   */
+  record QuorumAsk(UUID clusterId, Ask ask) implements ReplicaMessage, ControlMessage {}
+
   record Vote(QuorumMessage.VoteRequest request, ActorRef<VoteReply> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
