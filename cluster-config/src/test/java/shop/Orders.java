@@ -36,9 +36,7 @@ public final class Orders {
     node.joinCluster(system::terminate);
     node.refused().thenRun(system::terminate); // The directory belongs to another cluster.
     TidemarkClient tidemark = node.client();
-    while (!isTopicThere(tidemark)) {
-      Thread.sleep(500);
-    }
+    createTopic(tidemark);
     System.out.println("node " + node.brokerId() + " takes orders");
 
     Consumer.plainSource(
@@ -70,15 +68,21 @@ public final class Orders {
     System.exit(0); // The node stops in order, as on SIGTERM.
   }
 
-  /** Three replicas need three nodes, so this fails until all of them run. */
-  private static boolean isTopicThere(TidemarkClient tidemark) throws InterruptedException {
-    try {
-      Map<String, String> configs = Map.of("retention-time", "7 d");
-      tidemark.createTopic("orders", 1, 3, configs).toCompletableFuture().get();
-      return true;
-    } catch (ExecutionException e) {
-      return e.getCause() instanceof TopicFailure failure
-          && failure.error() == ErrorCode.TOPIC_ALREADY_EXISTS;
+  /** One partition with three replicas. It tries again until all three nodes run. */
+  private static void createTopic(TidemarkClient tidemark) throws InterruptedException {
+    while (true) {
+      try {
+        Map<String, String> configs = Map.of("retention-time", "7 d");
+        tidemark.createTopic("orders", 1, 3, configs).toCompletableFuture().get();
+        return;
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof TopicFailure failure
+            && failure.error() == ErrorCode.TOPIC_ALREADY_EXISTS) {
+          return;
+        }
+        System.out.println("waiting: " + e.getCause().getMessage());
+        Thread.sleep(2_000);
+      }
     }
   }
 }

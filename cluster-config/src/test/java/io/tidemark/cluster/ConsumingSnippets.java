@@ -109,6 +109,7 @@ final class ConsumingSnippets {
             .toArray(TopicPartition[]::new);
     var skipping = settings.withBadRecords(ConsumerSettings.BadRecords.SKIP);
     Consumer.plainSource(skipping, Subscriptions.assignmentFromEarliest(partitions))
+        .filter(record -> record.key() != null)
         .runForeach(record -> counts.merge(record.key(), 1L, Long::sum), system);
     return counts;
   }

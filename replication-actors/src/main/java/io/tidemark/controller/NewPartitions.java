@@ -53,7 +53,7 @@ record NewPartitions(
     if (replicationFactor < 1 || replicationFactor > brokers.size()) {
       return refuse(
           ErrorCode.INVALID_REPLICATION_FACTOR,
-          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of brokers, %d",
+          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of brokers, %d so far",
           topic,
           replicationFactor,
           brokers.size());

@@ -195,10 +195,15 @@ class OperatingExamplesTest {
 
   @Test
   void retention() {
+    int partitions = 12;
+    int replicas = 1;
     // docs: retention
     CompletionStage<UUID> created =
         tidemark.createTopic(
-            "clicks", 12, 1, Map.of("retention-time", "7 d", "retention-bytes", "10737418240"));
+            "clicks",
+            partitions,
+            replicas,
+            Map.of("retention-time", "7 d", "retention-bytes", "10737418240"));
     // docs: end
     TestNodes.await(created);
     TIDEMARK.awaitInSync("clicks");
