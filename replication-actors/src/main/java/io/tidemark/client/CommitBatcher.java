@@ -79,6 +79,16 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
               cancelTimer(Timer.INTERVAL);
               complete(out);
             }
+
+            /**
+             * These records are handled. Without a commit, a stream that always fails at the same
+             * record could repeat them after each restart.
+             */
+            @Override
+            public void onUpstreamFailure(Throwable failure) {
+              batch.build().commit();
+              failStage(failure);
+            }
           });
     }
 

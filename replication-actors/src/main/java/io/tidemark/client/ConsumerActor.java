@@ -91,6 +91,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private static final Duration TICK = Duration.ofMillis(50);
 
+  /** A failure reaches the stream's committer and its source in any order. */
+  private static final Duration LAST_COMMIT_DELAY = Duration.ofMillis(200);
+
   private final Setup setup;
   private final GroupMember member;
   private final TopicSearch search;
@@ -119,6 +122,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private boolean awaitsCommits;
   private boolean over;
+
+  /** When the stream of a committing application failed; −1 while it has not. */
+  private long failedAt = -1;
+
+  private boolean leavesAfterLastCommit;
 
   private ConsumerActor(
       ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
@@ -215,7 +223,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                 failStream(
                     new TopicFailure(
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC)));
-    return perform(member.timePassed(now()));
+    Behavior<Command> next = perform(member.timePassed(now()));
+    return leavesAfterLastCommit ? leave() : next;
   }
 
   private void ask(String topic) {
@@ -286,11 +295,25 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                   ? "To get past such records, set tidemark.consumer.bad-records"
                   : "To restart it automatically, use Consumer.restartOnFailures");
     }
+    if (ended.failure() != null && !systemEnds && setup.commits() == Commits.BY_APPLICATION) {
+      failedAt = now();
+    }
     return stopping ? this : leave();
+  }
+
+  /** A {@link Committer} commits its open batch when its stream fails. */
+  private boolean awaitsLastCommit() {
+    long limit =
+        commits.isEmpty() ? LAST_COMMIT_DELAY.toMillis() : setup.settings().drainTimeoutMs();
+    return failedAt >= 0 && now() - failedAt < Duration.ofMillis(limit).toNanos();
   }
 
   private Behavior<Command> leave() {
     stopping = true;
+    leavesAfterLastCommit = !over && awaitsLastCommit();
+    if (leavesAfterLastCommit) {
+      return this;
+    }
     if (!isGroupUsed) {
       return Behaviors.stopped();
     }

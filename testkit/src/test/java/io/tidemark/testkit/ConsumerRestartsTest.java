@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import akka.Done;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Sink;
+import io.tidemark.client.CommittableMessage;
+import io.tidemark.client.CommittableOffset;
 import io.tidemark.client.Committer;
 import io.tidemark.client.CommitterSettings;
 import io.tidemark.client.Consumer;
@@ -20,6 +22,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,6 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConsumerRestartsTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
@@ -68,6 +73,13 @@ class ConsumerRestartsTest {
   private CompletionStage<Void> handleSlowly() {
     handling.complete(null);
     return handled;
+  }
+
+  private static CommittableOffset handleUnlessZero(CommittableMessage<String, Integer> message) {
+    if (message.record().value() == 0) {
+      throw new IllegalStateException("the handler fails");
+    }
+    return message.committableOffset();
   }
 
   private static CompletionStage<Void> fail() {
@@ -114,5 +126,34 @@ class ConsumerRestartsTest {
     await(consumer.drainAndShutdown());
     await(firstConsumerEnded);
     assertEquals(1, starts.get());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deserializer", "handler"})
+  void the_records_before_a_failure_are_committed(String failing) {
+    TIDEMARK.createTopic(failing, 1);
+    var producer =
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+    List.of("1", "2", "3", failing.equals("handler") ? "0" : "no number")
+        .forEach(value -> producer.send(new ProducerRecord<>(failing, "key", value)));
+    await(producer.close());
+    var settings =
+        ConsumerSettings.create(client, Deserializer.string(), Deserializer.json(Integer.class))
+            .withGroupId(failing);
+
+    var consumer =
+        Consumer.committableSource(settings, Subscriptions.topics(failing))
+            .map(ConsumerRestartsTest::handleUnlessZero)
+            .toMat(
+                Committer.sink(
+                    CommitterSettings.create(client).withMaxInterval(Duration.ofHours(1))),
+                Consumer::createDrainingControl)
+            .run(TIDEMARK.system());
+    await(consumer.control().isShutdown());
+
+    var group = await(client.admin().describeGroup(failing));
+    assertEquals(Map.of(), group.members());
+    assertEquals(1, group.partitions().size());
+    assertEquals(1, group.lag());
   }
 }
