@@ -74,11 +74,8 @@ final class BadRecords {
       unlogged++;
       return;
     }
-    LOG.warn(
-        "{}: {}; {} similar failures since the last message",
-        action,
-        failure.getMessage(),
-        unlogged);
+    String more = unlogged == 0 ? "" : "; " + unlogged + " similar failures since the last message";
+    LOG.warn("{}: {}{}", action, failure.getMessage(), more);
     loggedAt = now;
     unlogged = 0;
   }

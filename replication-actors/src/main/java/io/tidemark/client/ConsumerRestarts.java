@@ -2,16 +2,20 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.event.Logging;
 import akka.stream.KillSwitches;
 import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.Consumer.Control;
+import io.tidemark.serialization.SerializationFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Controls a consumer that is restarted after failures. Thread-safe.
@@ -20,6 +24,8 @@ import java.util.function.Supplier;
  * draining. During a back-off, or if the drain fails, the kill switch completes it.
  */
 final class ConsumerRestarts {
+  private static final Logger LOG = LoggerFactory.getLogger(Consumer.class);
+
   private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
 
@@ -43,7 +49,7 @@ final class ConsumerRestarts {
   private <T> Source<T, ConsumerRestarts> restart(
       RestartSettings settings, Supplier<Source<T, Control>> consumer) {
     return RestartSource.onFailuresWithBackoff(
-            settings, () -> consumer.get().watchTermination(this::started))
+            withoutWarning(settings), () -> consumer.get().watchTermination(this::started))
         .via(kill.flow())
         .watchTermination(
             (notUsed, end) -> {
@@ -52,12 +58,30 @@ final class ConsumerRestarts {
             });
   }
 
+  /** Akka's warning has a long stack trace, even for a bad record. {@link #warn} replaces it. */
+  private static RestartSettings withoutWarning(RestartSettings settings) {
+    RestartSettings.LogSettings log = settings.logSettings();
+    return log.logLevel() == Logging.WarningLevel()
+        ? settings.withLogSettings(log.withLogLevel(Logging.DebugLevel()))
+        : settings;
+  }
+
+  private static void warn(Throwable thrown) {
+    Throwable failure = Asking.cause(thrown);
+    if (failure instanceof SerializationFailure bad) {
+      LOG.warn("restartOnFailures has caught a bad record of topic {}", bad.topic());
+    } else {
+      LOG.warn("restartOnFailures has caught a failure", failure);
+    }
+  }
+
   private synchronized NotUsed started(Control consumer, CompletionStage<Done> end) {
     current = consumer;
     isRunning = true;
     end.whenComplete(
         (done, failure) -> {
           if (failure != null) {
+            warn(failure);
             failed(consumer);
           }
         });

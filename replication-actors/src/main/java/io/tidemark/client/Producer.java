@@ -326,7 +326,12 @@ public final class Producer<K, V> {
               .formatted(size, memory.limit()));
     }
     return memory.isClosed()
-        ? refusal(record, "the producer is closed")
+        ? new ProducerFailure(
+            ErrorCode.PRODUCER_CLOSED,
+            record.topic(),
+            record.partition(),
+            false,
+            "the producer is closed")
         : new BufferExhausted(record.topic(), record.partition(), memory.limit());
   }
 

@@ -47,7 +47,8 @@ final class Transactor {
           closed
               ? "the producer is closed"
               : MAX_WAITING + " transactions are waiting; wait for their results";
-      return write(transaction, new TransactionEffect.Aborted(ErrorCode.INVALID_REQUEST, reason));
+      ErrorCode error = closed ? ErrorCode.PRODUCER_CLOSED : ErrorCode.INVALID_REQUEST;
+      return write(transaction, new TransactionEffect.Aborted(error, reason));
     }
     waiting.incrementAndGet();
     CompletionStage<TransactionResult> result =

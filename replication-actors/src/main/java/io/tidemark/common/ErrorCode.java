@@ -142,7 +142,9 @@ public enum ErrorCode {
    * The leader's disk is nearly full. It rejects records until space is available; nothing was
    * written.
    */
-  DISK_FULL(1002, true);
+  DISK_FULL(1002, true),
+  /** The producer was closed, for example by a shutdown. Another producer can send the record. */
+  PRODUCER_CLOSED(1003, false);
 
   /** Far above any code that Kafka may use in the future. */
   static final int OWN_CODES = 1_000;

@@ -16,7 +16,7 @@ public final class SerializationFailure extends RuntimeException {
                 part.name().toLowerCase(Locale.ROOT),
                 place(topic, partition, offset),
                 offset < 0 ? "serialized" : "deserialized",
-                cause),
+                cause.toString().lines().findFirst().orElse("")),
         cause);
     this.part = part;
     this.topic = topic;

@@ -128,6 +128,7 @@ class SerializersTest {
     assertEquals(3, failure.partition());
     assertEquals(17, failure.offset());
     assertInstanceOf(JsonParseException.class, failure.getCause());
+    assertEquals(1, failure.getMessage().lines().count(), failure.getMessage());
     assertTrue(
         failure.getMessage().startsWith("the key of a record of orders-3 at offset 17 cannot be"),
         failure.getMessage());

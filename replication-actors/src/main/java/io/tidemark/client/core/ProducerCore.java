@@ -297,7 +297,9 @@ public final class ProducerCore {
   /** Fails all unacknowledged records, because the producer has ended. */
   public List<ProducerEffect> giveUp(String reason) {
     List<ProducerEffect> out = new ArrayList<>();
-    giveUpEarly(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
+    String notFound =
+        "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
+    giveUpEarly(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, notFound, out);
     queues.forEach(queue -> queue.giveUp(reason, out));
     flushes.settle(out);
     return out;
