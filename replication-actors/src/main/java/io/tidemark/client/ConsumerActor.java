@@ -293,7 +293,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               ended.failure().toString(),
               ended.failure() instanceof SerializationFailure
                   ? "To get past such records, set tidemark.consumer.bad-records"
-                  : "To restart it automatically, use Consumer.restartOnFailures");
+                  : "It starts again only if it runs within Consumer.restartOnFailures");
     }
     if (ended.failure() != null && !systemEnds && setup.commits() == Commits.BY_APPLICATION) {
       failedAt = now();

@@ -69,9 +69,11 @@ final class ConsumerRestarts {
   private static void warn(Throwable thrown) {
     Throwable failure = Asking.cause(thrown);
     if (failure instanceof SerializationFailure bad) {
-      LOG.warn("restartOnFailures has caught a bad record of topic {}", bad.topic());
+      LOG.warn(
+          "Within restartOnFailures, a consumer has failed at a bad record of topic {}",
+          bad.topic());
     } else {
-      LOG.warn("restartOnFailures has caught a failure", failure);
+      LOG.warn("Within restartOnFailures, a consumer has failed", failure);
     }
   }
 

@@ -429,4 +429,15 @@ class ProducerCoreTest {
     lazy.effects.addAll(lazy.core.flush(1, lazy.now));
     assertEquals(List.of(0, 1), sequences(lazy.sent()));
   }
+
+  @Test
+  void a_record_that_waits_for_its_topic_names_it_when_the_producer_ends() {
+    ProducerFixture fresh = new ProducerFixture(SETTINGS);
+    fresh.send("first");
+
+    var failed = (ProducerEffect.Failed) fresh.core.giveUp("it has ended").get(0);
+
+    assertEquals(
+        "it has ended before topic 'topic' was found; check that it exists", failed.reason());
+  }
 }
