@@ -152,6 +152,11 @@ public record FetchRequest(
     return replicaId >= 0;
   }
 
+  /** For a follower's fetch: whether readers wait at that follower. */
+  public boolean hasReaders() {
+    return minBytes == 0;
+  }
+
   @Override
   public Access access(String topic) {
     return isFromReplica() ? Access.CLUSTER_ACTION : Access.topic(Operation.READ, topic);

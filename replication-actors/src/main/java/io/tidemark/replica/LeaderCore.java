@@ -332,6 +332,11 @@ public final class LeaderCore {
       fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return;
     }
+    if (lacksHighWatermark(request) && !request.hasReaders()) {
+      // Records carry the high watermark too, so steady writes need no answers without records.
+      // A follower with readers still gets those, because its readers wait for them.
+      followers.get(request.replicaId()).highWatermarkSent(step.now());
+    }
     if (mayRead(request, step.now()) && request.fetchOffset() >= writer.log().endOffset()) {
       ByteBuffer records = writer.inFlight(request.fetchOffset(), request.maxBytes());
       step.answer(fetch.token(), head().withRecords(records));

@@ -59,7 +59,7 @@ final class PartitionFetchPolicy implements FetchPolicy {
 
   @Override
   public long highWatermarkIntervalNanos(FetchRequest request) {
-    return request.minBytes() == 0
+    return request.hasReaders()
         ? ReplicaSettings.HIGH_WATERMARK_READERS_INTERVAL_NANOS
         : ReplicaSettings.HIGH_WATERMARK_INTERVAL_NANOS;
   }

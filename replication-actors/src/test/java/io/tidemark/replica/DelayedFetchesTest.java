@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -124,6 +125,69 @@ class DelayedFetchesTest {
 
     assertEquals(2, scenario.fetchedBy(second).highWatermark());
     assertFalse(scenario.fetchedBy(second).records().hasRemaining());
+  }
+
+  @Test
+  void under_steady_writes_the_high_watermark_travels_only_with_records() {
+    append("m0");
+    fetch(B, 1, 0, 1);
+    fetch(C, 1, 0, 1);
+    long known = 1;
+
+    for (int end = 2; end < 12; end++) {
+      append("m");
+      FetchResponse records = scenario.fetchedBy(fetch(B, end - 1, known, 1));
+      assertTrue(records.records().hasRemaining());
+      known = records.highWatermark();
+      long waiting = fetch(B, end, known, 1);
+      fetch(C, end, end, 1);
+      scenario.pass(30);
+
+      assertNull(scenario.fetchedBy(waiting), "an answer without records at offset " + end);
+    }
+  }
+
+  @Test
+  void after_the_last_write_the_follower_learns_the_high_watermark_within_the_interval() {
+    append("m0");
+    fetch(B, 1, 1, 1);
+    fetch(C, 1, 1, 1);
+    append("m1");
+    assertEquals(1, scenario.fetchedBy(fetch(B, 1, 0, 1)).highWatermark());
+    long waiting = fetch(B, 2, 1, 1);
+    fetch(C, 2, 2, 1);
+
+    scenario.pass(99);
+    assertNull(scenario.fetchedBy(waiting));
+    scenario.pass(1);
+
+    assertEquals(2, scenario.fetchedBy(waiting).highWatermark());
+  }
+
+  @Test
+  void records_do_not_delay_the_high_watermark_for_a_follower_with_readers() {
+    append("m0");
+    fetch(B, 1, 1, 0);
+    fetch(C, 1, 1, 1);
+    scenario.pass(5);
+    append("m1");
+    assertEquals(1, scenario.fetchedBy(fetch(B, 1, 0, 0)).highWatermark());
+    long waiting = fetch(B, 2, 1, 0);
+
+    fetch(C, 2, 2, 1);
+
+    assertEquals(2, scenario.fetchedBy(waiting).highWatermark());
+  }
+
+  @Test
+  void records_without_news_do_not_delay_the_high_watermark() {
+    append("m0");
+    assertEquals(0, scenario.fetchedBy(fetch(B, 0, 0, 1)).highWatermark());
+    long waiting = fetch(B, 1, 0, 1);
+
+    fetch(C, 1, 0, 1);
+
+    assertEquals(1, scenario.fetchedBy(waiting).highWatermark());
   }
 
   @Test
