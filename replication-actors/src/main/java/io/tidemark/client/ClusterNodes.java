@@ -35,6 +35,7 @@ public final class ClusterNodes {
   private final AtomicInteger next = new AtomicInteger();
   private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
   private final SeenEpochs epochs = new SeenEpochs();
+  private final SharedLookUps shared = new SharedLookUps();
 
   /**
    * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
@@ -76,19 +77,20 @@ public final class ClusterNodes {
    * Asks one broker after the other until one can describe the topic. Sends no reply when none can.
    */
   void describe(String topic, ActorRef<TopicDescribed> replyTo) {
-    describe(topic, replyTo, bootstrap.size());
+    lookUp(topic, bootstrap.size()).thenAccept(replyTo::tell);
   }
 
-  private void describe(String topic, ActorRef<TopicDescribed> replyTo, int brokers) {
-    askAny(TopicDescribed.class, asker -> new DescribeTopic(topic, asker), DESCRIBE)
-        .whenComplete(
-            (found, failure) -> {
-              if (failure == null) {
-                replyTo.tell(found);
-              } else if (brokers > 1) {
-                describe(topic, replyTo, brokers - 1);
-              }
-            });
+  /** Like {@link #describe}, but the answer may be that of a look-up that began a moment ago. */
+  void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
+    shared
+        .get(topic, System.nanoTime(), () -> lookUp(topic, bootstrap.size()))
+        .thenAccept(replyTo::tell);
+  }
+
+  private CompletionStage<TopicDescribed> lookUp(String topic, int brokers) {
+    CompletionStage<TopicDescribed> found =
+        askAny(TopicDescribed.class, asker -> new DescribeTopic(topic, asker), DESCRIBE);
+    return brokers > 1 ? found.exceptionallyCompose(failure -> lookUp(topic, brokers - 1)) : found;
   }
 
   <T> CompletionStage<T> askAny(

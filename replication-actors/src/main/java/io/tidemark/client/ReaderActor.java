@@ -174,6 +174,9 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   }
 
   private List<ReaderEffect> begin(Call call) {
+    if (topicId != null) {
+      core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), -1));
+    }
     if (call instanceof Read read && readFrom != null && !readFrom.equals(topicId)) {
       // The offset belongs to a deleted topic.
       readFrom = null;
@@ -268,6 +271,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
           send.broker(),
           send.request().partition(),
           new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
+    } else if (effect instanceof ReaderEffect.AskTopic ask && ask.routine()) {
+      nodes.describeShared(topic, descriptions);
     } else if (effect instanceof ReaderEffect.AskTopic) {
       nodes.describe(topic, descriptions);
     } else if (effect instanceof ReaderEffect.ForgetReplica forget) {

@@ -9,12 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
@@ -23,16 +26,20 @@ import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.wire.BrokerMessage.ListTopics;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
+import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -175,6 +182,71 @@ class TidemarkClientTest {
       assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
       assertTells(failure, "epoch 5", "epoch 4");
     }
+  }
+
+  @Test
+  void a_reader_in_use_also_learns_from_others_that_its_leader_is_deposed() throws Exception {
+    TidemarkClient fresh = clientOf(broker.address());
+    PartitionReader first = get(fresh.reader(TOPIC, 0));
+    assertEquals(8, get(first.latest()));
+    broker.leaderEpoch = 5;
+    assertEquals(8, get(get(fresh.reader(TOPIC, 0)).latest()));
+
+    broker.leaderEpoch = 1;
+
+    assertEquals(
+        ErrorCode.UNKNOWN_LEADER_EPOCH, failureOf(ReadFailure.class, first.latest()).error());
+  }
+
+  @Test
+  void idle_readers_of_a_topic_share_their_look_ups() throws Exception {
+    AtomicInteger asks = new AtomicInteger();
+    ClusterNodes nodes = new ClusterNodes(counting(asks), List.of(broker.address()));
+    List<ActorRef<ReaderActor.Command>> readers = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      var source = new ReaderActor.Source(-1, "");
+      var setup = new ReaderActor.Setup(TOPIC, 0, source, nodes, new CompletableFuture<>());
+      readers.add(kit.spawn(ReaderActor.create(setup)));
+      CompletableFuture<Long> found = new CompletableFuture<>();
+      readers.get(i).tell(new ReaderActor.Find(Position.LATEST, -1, null, found));
+      get(found);
+    }
+    asks.set(0);
+    long began = System.nanoTime();
+
+    List<CompletableFuture<ReaderActor.Served>> reads = new ArrayList<>();
+    for (var reader : readers) {
+      CompletableFuture<ReaderActor.Served> read = new CompletableFuture<>();
+      reader.tell(new ReaderActor.Read(8, -1, 100, Duration.ofMillis(400), read));
+      reads.add(read);
+    }
+    reads.forEach(read -> failureOf(ReadFailure.class, read));
+
+    long allowed = 1 + (System.nanoTime() - began) / SharedLookUps.SHARED_NANOS;
+    assertTrue(asks.get() <= allowed, asks + " look-ups, allowed: " + allowed);
+    readers.forEach(kit::stop);
+  }
+
+  private static BrokerTransport counting(AtomicInteger asks) {
+    BrokerTransport real = new ActorTransport(kit.system());
+    return new BrokerTransport() {
+      @Override
+      public <T> CompletionStage<Object> ask(
+          String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+        asks.incrementAndGet();
+        return real.ask(address, question, patience);
+      }
+
+      @Override
+      public void tell(String address, BrokerMessage message) {
+        real.tell(address, message);
+      }
+
+      @Override
+      public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
+        return real.tellReplica(address, ask);
+      }
+    };
   }
 
   @Test

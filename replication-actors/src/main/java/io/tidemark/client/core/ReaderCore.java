@@ -13,8 +13,6 @@ import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.record.RecordBatches;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +32,10 @@ import java.util.UUID;
  */
 public class ReaderCore {
   private static final long LOOK_UP_NANOS = 200_000_000;
+
+  /** A reader looks for a new leader only after this time without an answer, or after an error. */
+  private static final long LATE_NANOS = 100_000_000;
+
   private static final long BACK_OFF_NANOS = 50_000_000;
   private static final int MAX_WAIT_MS = 500;
   private static final long ANSWER_NANOS = 2_000_000_000;
@@ -52,14 +54,6 @@ public class ReaderCore {
 
   /** How long the leader is used after a closer replica could not answer. */
   private static final long LEADER_ONLY_NANOS = 10_000_000_000L;
-
-  private sealed interface Wanted {
-    record Records(long offset, int lastEpoch, int maxBytes) implements Wanted {}
-
-    record Offset(Position position, long timestamp) implements Wanted {}
-
-    record Deletion(long offset) implements Wanted {}
-  }
 
   private final int partition;
   private final int onlyBroker;
@@ -88,6 +82,11 @@ public class ReaderCore {
   private long sendAt;
   private long lookUpAt;
   private long wantedSince;
+
+  /** Counts across calls that were given up; −1 after a result. */
+  private long unansweredSince = -1;
+
+  private boolean describedInThisCall;
   private boolean complained;
 
   /** Whether any broker has answered. */
@@ -157,6 +156,8 @@ public class ReaderCore {
     outstanding = false;
     sendAt = now;
     wantedSince = now;
+    unansweredSince = unansweredSince < 0 ? now : unansweredSince;
+    describedInThisCall = false;
     lastError = ErrorCode.NONE;
     unable.clear();
     send(now, out);
@@ -171,6 +172,7 @@ public class ReaderCore {
 
   private void settled() {
     wanted = null;
+    unansweredSince = -1;
     complained = false;
   }
 
@@ -244,7 +246,7 @@ public class ReaderCore {
   private void lookUp(long now, List<ReaderEffect> out) {
     if (now >= lookUpAt) {
       lookUpAt = now + LOOK_UP_NANOS;
-      out.add(new ReaderEffect.AskTopic());
+      out.add(new ReaderEffect.AskTopic(outstanding));
     }
   }
 
@@ -254,6 +256,7 @@ public class ReaderCore {
   public List<ReaderEffect> described(UUID id, PartitionState newState, long now) {
     List<ReaderEffect> out = new ArrayList<>();
     heard = true;
+    describedInThisCall = true;
     if (newState == null) {
       missingSince = missingSince < 0 ? now : missingSince;
       return out;
@@ -274,22 +277,6 @@ public class ReaderCore {
     return out;
   }
 
-  /**
-   * If a replica's answer does not begin at the requested offset, the replica has lost these
-   * records, and others may have them.
-   */
-  private static FetchResponse withoutGap(FetchResponse response, long offset) {
-    ByteBuffer whole = RecordBatches.upToGap(response.records(), offset);
-    FetchResponse.CurrentLeader leader = response.currentLeader();
-    if (whole.remaining() == response.records().remaining()) {
-      return response;
-    }
-    return whole.hasRemaining()
-        ? response.withRecords(whole)
-        : FetchResponse.failed(
-            ErrorCode.KAFKA_STORAGE_ERROR, leader.leaderId(), leader.leaderEpoch());
-  }
-
   /** Handles a replica's answer. Answers to earlier requests are ignored. */
   public List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
     if (response instanceof FetchResponse fetch) {
@@ -307,7 +294,7 @@ public class ReaderCore {
     if (!isAnswer(answeredId) || !(wanted instanceof Wanted.Records records)) {
       return out;
     }
-    FetchResponse response = withoutGap(answer, records.offset());
+    FetchResponse response = records.withoutGap(answer);
     outstanding = false;
     if (response.error() != ErrorCode.NONE && askedPreferred()) {
       dropPreferred(now);
@@ -347,6 +334,11 @@ public class ReaderCore {
         }
         if (preferred >= 0) {
           send(now, out);
+        } else if (onlyBroker < 0
+            && !describedInThisCall
+            && !state.isr().containsAll(state.replicas())) {
+          // Other replicas may have come into sync since the last look-up.
+          retry(response.error(), now, out);
         } else {
           retryOrGiveUp(response.error(), now, out);
         }
@@ -405,11 +397,15 @@ public class ReaderCore {
   }
 
   private void retryOrGiveUp(ErrorCode error, long now, List<ReaderEffect> out) {
-    if (!error.isRetriable()) {
+    if (error.isRetriable()) {
+      retry(error, now, out);
+    } else {
       settled();
       out.add(new ReaderEffect.Refused(error));
-      return;
     }
+  }
+
+  private void retry(ErrorCode error, long now, List<ReaderEffect> out) {
     lastError = error;
     sendAt = now + BACK_OFF_NANOS;
     lookUp(now, out);
@@ -437,7 +433,9 @@ public class ReaderCore {
       complained = true;
       out.add(new ReaderEffect.Complain(trouble()));
     }
-    lookUp(now, out);
+    if (!outstanding || now - unansweredSince >= LATE_NANOS) {
+      lookUp(now, out);
+    }
     send(now, out);
     return out;
   }

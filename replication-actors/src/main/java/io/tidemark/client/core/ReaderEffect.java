@@ -10,7 +10,11 @@ public sealed interface ReaderEffect {
   /** The answer has the same {@code requestId}. */
   record Send(long requestId, int broker, ReplicaRequest<?> request) implements ReaderEffect {}
 
-  record AskTopic() implements ReaderEffect {}
+  /**
+   * @param routine true while a request still waits for its answer. Another reader's recent look-up
+   *     is then good enough
+   */
+  record AskTopic(boolean routine) implements ReaderEffect {}
 
   record ForgetReplica(int broker) implements ReaderEffect {}
 

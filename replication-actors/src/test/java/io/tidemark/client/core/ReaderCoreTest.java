@@ -46,7 +46,7 @@ class ReaderCoreTest {
 
     List<ReaderEffect> sent = reader.described(TOPIC, led(1, 3), 1);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic()), asked);
+    assertEquals(List.of(new ReaderEffect.AskTopic(false)), asked);
     assertEquals(1, fetchIn(sent).broker());
     assertEquals(5, offsetIn(sent));
     assertEquals(3, fetchIn(sent).request().leaderEpoch());
@@ -120,8 +120,58 @@ class ReaderCoreTest {
 
     List<ReaderEffect> after = reader.answered(id, moved, 300 * MS);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic()), after);
+    assertEquals(List.of(new ReaderEffect.AskTopic(false)), after);
     assertEquals(1, fetchIn(reader.timePassed(350 * MS)).broker());
+  }
+
+  @Test
+  void a_reader_that_gets_prompt_answers_does_not_look_up_its_topic() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+
+    for (long now = 40 * MS; now < 1_000 * MS; now += 40 * MS) {
+      assertEquals(List.of(), reader.timePassed(now));
+      reader.answered(id, holding(batchAt(5)), now);
+      id = fetchIn(reader.read(5, -1, 100, now)).requestId();
+    }
+  }
+
+  @Test
+  void a_late_answer_makes_it_look_for_a_new_leader_again_and_again() {
+    reader.read(5, -1, 100, 0);
+    long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    reader.answered(id, holding(batchAt(5)), 2);
+    reader.read(6, -1, 100, 1_000 * MS);
+    assertEquals(List.of(), reader.timePassed(1_050 * MS));
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_100 * MS));
+    assertEquals(List.of(), reader.timePassed(1_250 * MS));
+    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(1_300 * MS));
+  }
+
+  @Test
+  void callers_that_give_up_early_do_not_hide_a_silent_leader() {
+    reader.read(5, -1, 100, 0);
+    reader.described(TOPIC, led(1, 3), 1);
+    reader.giveUp();
+    reader.read(5, -1, 100, 200 * MS);
+
+    assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(250 * MS));
+  }
+
+  @Test
+  void the_in_sync_replicas_are_looked_up_before_a_failed_disk_ends_the_read() {
+    PartitionState alone = new PartitionState(List.of(1, 2), List.of(1), List.of(), 1, 3, 2, false);
+    FetchResponse lost = FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3);
+    reader.read(5, -1, 100, 0);
+    reader.answered(fetchIn(reader.described(TOPIC, alone, 1)).requestId(), holding(batchAt(5)), 2);
+    long first = fetchIn(reader.read(6, -1, 100, 1_000 * MS)).requestId();
+
+    assertEquals(
+        List.of(new ReaderEffect.AskTopic(false)), reader.answered(first, lost, 1_001 * MS));
+    long second = fetchIn(reader.described(TOPIC, led(1, 3), 1_060 * MS)).requestId();
+
+    assertEquals(2, fetchIn(reader.answered(second, lost, 1_061 * MS)).broker());
   }
 
   @Test
@@ -256,7 +306,7 @@ class ReaderCoreTest {
     List<ReaderEffect> old = reader.described(TOPIC, led(1, 3), 300 * MS);
     List<ReaderEffect> current = reader.described(TOPIC, led(2, 4), 600 * MS);
 
-    assertEquals(List.of(new ReaderEffect.AskTopic()), old);
+    assertEquals(List.of(new ReaderEffect.AskTopic(false)), old);
     assertEquals(2, fetchIn(current).broker());
   }
 
@@ -267,7 +317,7 @@ class ReaderCoreTest {
       other.notBefore(4);
       other.described(TOPIC, led(1, 3), 0);
 
-      assertEquals(List.of(new ReaderEffect.AskTopic()), other.find(position, 5, 300 * MS));
+      assertEquals(List.of(new ReaderEffect.AskTopic(false)), other.find(position, 5, 300 * MS));
     }
   }
 
