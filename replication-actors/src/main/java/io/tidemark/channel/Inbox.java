@@ -78,7 +78,9 @@ final class Inbox {
 
   /** Returns whether a frame is whole now. */
   private boolean takeFrame(ByteBuffer buffer) {
-    Frames.move(buffer, header);
+    while (header.hasRemaining() && buffer.hasRemaining()) {
+      header.put(buffer.get());
+    }
     if (header.hasRemaining()) {
       return false;
     }

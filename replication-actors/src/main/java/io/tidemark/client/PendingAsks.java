@@ -23,7 +23,14 @@ final class PendingAsks {
   /**
    * @param content equal for a request and its retries
    */
-  private record Key(BrokerConnection connection, ActorRef<?> asker, Object content) {}
+  private record Key(
+      BrokerConnection connection, ActorRef<?> asker, int partition, Object content) {
+    /** Leaves the content out: it is costly to hash, and few requests wait for one partition. */
+    @Override
+    public int hashCode() {
+      return 31 * asker.hashCode() + partition;
+    }
+  }
 
   private final Map<Key, CompletableFuture<Object>> pending = new ConcurrentHashMap<>();
 
@@ -33,7 +40,7 @@ final class PendingAsks {
     if (content == null) {
       return connection.ask(ask);
     }
-    Key key = new Key(connection, ask.replyTo(), content);
+    Key key = new Key(connection, ask.replyTo(), ask.request().partition().partition(), content);
     CompletableFuture<Object> earlier = pending.get(key);
     if (earlier != null && !earlier.isDone()) {
       // An error may be older than the retry, which must then get its own answer.

@@ -222,8 +222,11 @@ public final class FollowerCore {
     }
     if (!checked.good().list().isEmpty()) {
       waitMs = settings.fetchMaxWaitMs();
-      write(new BatchesAppended(checked.good(), knownCommitted(checked)), step);
-      if (checked.problem() == null) {
+      List<RecordBatch> batches = checked.good().list();
+      long end = batches.get(batches.size() - 1).nextOffset();
+      long committed = Math.max(writer.log().startOffset(), Math.min(leaderHighWatermark, end));
+      write(new BatchesAppended(checked.good(), committed), step);
+      if (checked.problem() == null && end < leaderHighWatermark) {
         fetchAhead(step);
       }
     } else if (checked.problem() != null) {
@@ -236,12 +239,6 @@ public final class FollowerCore {
       waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
       fetch(step);
     }
-  }
-
-  private long knownCommitted(Truncation.Checked checked) {
-    List<RecordBatch> batches = checked.good().list();
-    long end = batches.get(batches.size() - 1).nextOffset();
-    return Math.max(writer.log().startOffset(), Math.min(leaderHighWatermark, end));
   }
 
   /**
@@ -397,9 +394,7 @@ public final class FollowerCore {
    */
   private void fetchAhead(Step step) {
     LogState withInFlight = writer.withInFlight();
-    if (withInFlight != writer.log()
-        && missing(withInFlight) > 0
-        && mayFetchAt(withInFlight, step.now()) <= step.now()) {
+    if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
       fetchingAhead = true;
       aheadDeadline = send(withInFlight, 0, step);
     }

@@ -114,6 +114,10 @@ record WireCodec<T>(
         CBOR.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
   }
 
+  boolean isRequest() {
+    return kind <= 'Z';
+  }
+
   private WireCodec<T> with(
       Function<T, ByteBuffer> itsRecords, BiFunction<T, ByteBuffer, T> withOthers) {
     return new WireCodec<>(kind, type, writer, reader, itsRecords, withOthers);

@@ -35,6 +35,10 @@ import java.util.UUID;
  * follow unchanged.
  */
 final class WireFormat {
+  // Each call of values() would copy its array.
+  private static final IsolationLevel[] ISOLATION_LEVELS = IsolationLevel.values();
+  private static final Acks[] ACKS = Acks.values();
+
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private WireFormat() {}
@@ -78,7 +82,7 @@ final class WireFormat {
   }
 
   private static IsolationLevel isolation(ByteBuffer in) {
-    return IsolationLevel.values()[in.get()];
+    return ISOLATION_LEVELS[in.get()];
   }
 
   static void put(ByteBuffer out, FetchResponse r) {
@@ -131,7 +135,7 @@ final class WireFormat {
     return new ProduceRequest(
         partition(in),
         in.getInt(),
-        Acks.values()[in.get()],
+        ACKS[in.get()],
         NOTHING,
         in.get() == 0
             ? null

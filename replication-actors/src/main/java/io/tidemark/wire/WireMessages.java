@@ -89,7 +89,7 @@ public final class WireMessages {
     NewerVersionException.check("message", in.get(), VERSION);
     long id = in.getLong();
     WireCodec<?> codec = WireCodec.ofKind(kind);
-    if (ReplicaRequest.class.isAssignableFrom(codec.type())) {
+    if (codec.isRequest()) {
       ActorRef<Reply> replyTo = refs.get(in);
       return new Ask(id, (ReplicaRequest<?>) readBody(codec, in), replyTo);
     }
