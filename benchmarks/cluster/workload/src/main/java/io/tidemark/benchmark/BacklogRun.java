@@ -56,9 +56,9 @@ final class BacklogRun {
     long records = run.read.sum() - before;
     client = Duration.ofNanos(Load.cpuNanos()).minus(client);
     ofNodes = nodes.cpu().minus(ofNodes);
-    run.check();
     reader.interrupt();
     reader.join();
+    run.check();
     return Measurement.ofReading(contestant, plan, records, client, ofNodes);
   }
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
@@ -23,6 +24,8 @@ final class KafkaRereader {
   private final List<TopicPartition> partitions;
   private final boolean commits;
   private boolean isCommitting;
+  private int committed;
+  private int failed;
   private long lastCommit = System.nanoTime();
 
   /**
@@ -52,6 +55,12 @@ final class KafkaRereader {
       // Otherwise the consumer could not close its connections in order.
       Thread.interrupted();
     }
+    if (commits) {
+      System.err.printf("Kafka's consumer: %d commits succeeded, %d failed%n", committed, failed);
+    }
+    if (commits && committed <= failed) {
+      throw new IllegalStateException("most commits failed, so this run measures nothing useful");
+    }
   }
 
   private void readOnce(long records, Runnable read) {
@@ -72,7 +81,17 @@ final class KafkaRereader {
     if (commits && !isCommitting && System.nanoTime() - lastCommit >= BETWEEN_COMMITS_NANOS) {
       isCommitting = true;
       lastCommit = System.nanoTime();
-      consumer.commitAsync((offsets, failure) -> isCommitting = false);
+      consumer.commitAsync(this::commitEnded);
+    }
+  }
+
+  /** The first commits may fail, because the brokers still create their topic for offsets. */
+  private void commitEnded(Map<TopicPartition, OffsetAndMetadata> offsets, Exception failure) {
+    isCommitting = false;
+    if (failure == null) {
+      committed++;
+    } else {
+      failed++;
     }
   }
 }
