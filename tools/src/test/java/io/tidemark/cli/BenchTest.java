@@ -45,6 +45,17 @@ class BenchTest {
   }
 
   @Test
+  void a_client_that_connects_as_a_node_reads_all_that_it_wrote() throws Exception {
+    CommandLineProcess bench =
+        start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertEquals(0, bench.json().get("missed").intValue());
+    assertEquals(0, bench.json().get("lost").intValue());
+    bench.assertNothingLeft();
+  }
+
+  @Test
   void a_node_that_ends_by_itself_is_told_with_the_end_of_its_log() throws Exception {
     CommandLineProcess bench =
         start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");

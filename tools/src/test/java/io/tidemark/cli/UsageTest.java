@@ -67,6 +67,7 @@ class UsageTest {
         "bench damage --every 0 | --every 0; allowed: 1 to 86400",
         "bench entities-failover --fault fire | --fault fire; allowed: kill, cut, suspend",
         "bench catchup --gib 0 | --gib 0.0; allowed: 0.01 to 1000",
+        "bench endtoend --as-node --security tls | --as-node needs --security none",
         "bench endtoend --rate -1 | --rate -1; allowed: 0 to 10000000",
         "bench read --source all | --source all; allowed: plain, committable",
         "bench read --backlog 0 | --backlog 0; allowed: 1 to 100000",

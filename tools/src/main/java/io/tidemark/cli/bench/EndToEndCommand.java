@@ -3,7 +3,11 @@ package io.tidemark.cli.bench;
 import static io.tidemark.cli.local.Answers.await;
 
 import akka.Done;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TidemarkClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,14 +44,24 @@ final class EndToEndCommand implements Callable<Integer> {
       description = "Records a second, to all partitions together; 0 for all that goes (default).")
   private int rate;
 
+  @Option(
+      names = "--as-node",
+      description =
+          "Connects as an application inside the cluster does, and not through the client port.")
+  private boolean asNode;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
     load.check(cluster);
     time.check(cluster);
     cluster.require("--rate", rate, 0, MAX_RATE);
+    cluster.require(
+        !asNode || cluster.security() == ClusterSecurity.Mode.NONE,
+        "--as-node needs --security none, because the client has no node's key");
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("rate", rate);
+    parameters.put("asNode", asNode);
     load.addTo(parameters);
     time.addTo(parameters);
     cluster.addTo(parameters);
@@ -57,12 +71,17 @@ final class EndToEndCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     Tally read = new Tally(load.partitions());
-    List<CompletionStage<Done>> streams = readAlong(bench, read);
+    ActorSystem<?> system = bench.processes().system();
+    TidemarkClient client =
+        asNode
+            ? new TidemarkClient(system, new ClusterNodes(system, bench.nodes().addresses()))
+            : bench.client();
+    List<CompletionStage<Done>> streams = readAlong(client, system, read);
     Tally written = new Tally(load.partitions());
     Room room = load.room(1);
     Writer writer =
         new Writer(
-            load.target(bench.client(), TOPIC),
+            load.target(client, TOPIC),
             written,
             room,
             rate == 0 ? Pace.asRoomAllows(room) : Pace.atRate(room, rate, System.nanoTime()),
@@ -85,11 +104,12 @@ final class EndToEndCommand implements Callable<Integer> {
     return figures;
   }
 
-  private List<CompletionStage<Done>> readAlong(BenchCluster bench, Tally read) throws Exception {
+  private List<CompletionStage<Done>> readAlong(
+      TidemarkClient client, ActorSystem<?> system, Tally read) throws Exception {
     List<CompletionStage<Done>> streams = new ArrayList<>();
     for (int i = 0; i < load.partitions(); i++) {
       int partition = i;
-      PartitionReader reader = await(bench.client().reader(TOPIC, partition));
+      PartitionReader reader = await(client.reader(TOPIC, partition));
       streams.add(
           reader
               .source(0)
@@ -99,7 +119,7 @@ final class EndToEndCommand implements Callable<Integer> {
                           partition,
                           record.key().getLong(record.key().position()),
                           System.nanoTime()),
-                  bench.processes().system()));
+                  system));
     }
     return streams;
   }
