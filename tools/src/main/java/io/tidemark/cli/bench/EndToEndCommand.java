@@ -47,7 +47,8 @@ final class EndToEndCommand implements Callable<Integer> {
   @Option(
       names = "--as-node",
       description =
-          "Connects as an application inside the cluster does, and not through the client port.")
+          "Connects as an application inside the cluster does, and not through the client port."
+              + " Needs --security none.")
   private boolean asNode;
 
   @Override
