@@ -12,8 +12,8 @@ import java.util.function.Supplier;
  */
 final class SharedLookUps {
   /**
-   * How long after its start a look-up is shared, whether it has an answer or not. A reader may
-   * learn of a new leader this much later.
+   * Readers share a look-up for this long after it has started. So they may learn of a new leader
+   * this much later.
    */
   static final long SHARED_NANOS = 20_000_000;
 

@@ -27,8 +27,8 @@ public record ReplicaSettings(
   static final int IDLE_WAIT_MAX_MS = 10_000;
 
   /**
-   * After a follower has learnt a newer high watermark, with or without records, the next one waits
-   * this long for records to travel with. Otherwise light load would cause twice the messages.
+   * Minimum time from a follower's last update of the high watermark to an empty answer with the
+   * next update. Without it, empty answers would double the number of messages under light load.
    */
   static final long HIGH_WATERMARK_INTERVAL_NANOS = 100_000_000;
 

@@ -114,6 +114,7 @@ record WireCodec<T>(
         CBOR.computeIfAbsent(type, it -> new CborCodec<>("message", it, Map.of()));
   }
 
+  /** Requests have capital letters. */
   boolean isRequest() {
     return kind <= 'Z';
   }

@@ -11,8 +11,8 @@ public sealed interface ReaderEffect {
   record Send(long requestId, int broker, ReplicaRequest<?> request) implements ReaderEffect {}
 
   /**
-   * @param routine true while a request still waits for its answer. Another reader's recent look-up
-   *     is then good enough
+   * @param routine true while a request still waits for its answer. Then the reader may share a
+   *     recent look-up of another reader
    */
   record AskTopic(boolean routine) implements ReaderEffect {}
 

@@ -47,7 +47,7 @@ final class EndToEndCommand implements Callable<Integer> {
   @Option(
       names = "--as-node",
       description =
-          "Connects as an application inside the cluster does, and not through the client port."
+          "Uses the connections between nodes, like an embedded client, instead of the client port."
               + " Needs --security none.")
   private boolean asNode;
 
@@ -59,7 +59,7 @@ final class EndToEndCommand implements Callable<Integer> {
     cluster.require("--rate", rate, 0, MAX_RATE);
     cluster.require(
         !asNode || cluster.security() == ClusterSecurity.Mode.NONE,
-        "--as-node needs --security none, because the client has no node's key");
+        "--as-node needs --security none, because the client cannot log in as a node");
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("rate", rate);
     parameters.put("asNode", asNode);

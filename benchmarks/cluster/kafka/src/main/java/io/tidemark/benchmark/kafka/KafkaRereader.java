@@ -59,7 +59,7 @@ final class KafkaRereader {
       System.err.printf("Kafka's consumer: %d commits succeeded, %d failed%n", committed, failed);
     }
     if (commits && committed <= failed) {
-      throw new IllegalStateException("most commits failed, so this run measures nothing useful");
+      throw new IllegalStateException("too few of Kafka's commits succeeded; the run is invalid");
     }
   }
 
