@@ -18,6 +18,8 @@
 
   <modules>
     <module>persistence</module>
+    <module>protocol</module>
+    <module>client</module>
     <module>replication-actors</module>
     <module>cluster-config</module>
     <module>kafka-protocol</module>
@@ -26,8 +28,8 @@
     <module>projection</module>
     <module>entities</module>
     <module>management</module>
-    <module>kafka-interop</module>
     <module>benchmarks</module>
+    <module>system-tests</module>
     <module>examples/event-sourced</module>
     <module>examples/replicated-map</module>
     <module>examples/orders</module>
@@ -97,6 +99,16 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-replication-actors</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -128,6 +140,16 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-management</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-tools</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-benchmarks</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

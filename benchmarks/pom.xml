@@ -9,20 +9,24 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>tidemark-benchmarks</artifactId>
-  <description>Measurements against others, both sides in one run, and of pieces by themselves</description>
+  <description>Measurements and attacks: of real nodes, against others, and of single pieces</description>
 
   <properties>
     <jmh.version>1.37</jmh.version>
+    <!-- It is never published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-persistence</artifactId>
+      <artifactId>tidemark-tools</artifactId>
     </dependency>
+    <!-- For the nodes of "bench entities-failover". -->
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-replication-actors</artifactId>
+      <artifactId>tidemark-entities</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>

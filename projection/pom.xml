@@ -19,7 +19,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-replication-actors</artifactId>
+      <artifactId>tidemark-client</artifactId>
     </dependency>
     <dependency>
       <groupId>com.lightbend.akka</groupId>

@@ -9,12 +9,22 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>tidemark-replication-actors</artifactId>
-  <description>The consensus: partition replicas, controller quorum, clients</description>
+  <description>The server: partition replicas, the controller quorum and coordinators</description>
 
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-persistence</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-protocol</artifactId>
+    </dependency>
+    <!-- The simulator runs the clients' cores, too. The server itself never uses them. -->
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-client</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.typesafe.akka</groupId>
@@ -23,26 +33,6 @@
     <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-cluster-sharding-typed_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-cbor</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jdk8</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jsr310</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.module</groupId>
-      <artifactId>jackson-module-parameter-names</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

@@ -9,24 +9,16 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>tidemark-tools</artifactId>
-  <description>The command line: node, demo, bench, log, quorum and simulate</description>
+  <description>The command line: node, status, demo, log and quorum</description>
 
   <properties>
     <forkCount>2</forkCount>
-    <!-- As Spring Boot 3.5 brings it. -->
-    <other.jackson.version>2.19.2</other.jackson.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-cluster-config</artifactId>
-    </dependency>
-    <!-- For the nodes of "bench entities-failover"; the command line itself does not know it. -->
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-entities</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -54,10 +46,6 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-cluster-config</artifactId>
       <version>${project.version}</version>
@@ -69,98 +57,15 @@
       <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-multi-node-testkit_${scala.binary}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.scalatest</groupId>
-      <artifactId>scalatest_${scala.binary}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>co.helmethair</groupId>
-      <artifactId>scalatest-junit-runner</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <!-- The multi-node test kit was not published at the version of the other modules. -->
-            <akka.fail-mixed-versions>off</akka.fail-mixed-versions>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.6.1</version>
         <executions>
-          <execution>
-            <!-- For the test that a node runs with it. -->
-            <id>other-jackson</id>
-            <phase>process-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.core</groupId>
-                  <artifactId>jackson-annotations</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.core</groupId>
-                  <artifactId>jackson-core</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.core</groupId>
-                  <artifactId>jackson-databind</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.dataformat</groupId>
-                  <artifactId>jackson-dataformat-cbor</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.datatype</groupId>
-                  <artifactId>jackson-datatype-jdk8</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.datatype</groupId>
-                  <artifactId>jackson-datatype-jsr310</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.module</groupId>
-                  <artifactId>jackson-module-parameter-names</artifactId>
-                  <version>${other.jackson.version}</version>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}/other-jackson</outputDirectory>
-            </configuration>
-          </execution>
           <execution>
             <id>command-line</id>
             <phase>package</phase>

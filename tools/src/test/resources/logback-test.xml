@@ -4,7 +4,6 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} - %msg%n</pattern>
     </encoder>
   </appender>
-  <logger name="com.tngtech.archunit" level="WARN"/>
   <logger name="akka" level="WARN"/>
   <root level="INFO">
     <appender-ref ref="console"/>

@@ -4,6 +4,7 @@ import io.tidemark.benchmark.micro.Batches;
 import io.tidemark.benchmark.micro.Piece;
 import io.tidemark.log.LogState;
 import io.tidemark.record.RecordBatches;
+import io.tidemark.replication.Truncation;
 import java.nio.ByteBuffer;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;

@@ -1,9 +1,9 @@
 package io.tidemark.cluster;
 
-import io.tidemark.broker.LogShelf;
+import io.tidemark.broker.actor.LogShelf;
 import io.tidemark.journal.Storage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.PartitionReplica;
+import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidemark.cluster;
 
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

@@ -2,7 +2,7 @@ package io.tidemark.cluster;
 
 import io.tidemark.journal.Storage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.PartitionReplica;
+import io.tidemark.replica.actor.PartitionReplica;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

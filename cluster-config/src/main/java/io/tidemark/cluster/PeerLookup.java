@@ -1,10 +1,10 @@
 package io.tidemark.cluster;
 
 import akka.actor.typed.ActorRef;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.PeerLocator;
+import io.tidemark.replica.actor.PeerLocator;
 import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;

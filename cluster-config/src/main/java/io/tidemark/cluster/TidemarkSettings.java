@@ -2,11 +2,11 @@ package io.tidemark.cluster;
 
 import com.typesafe.config.Config;
 import io.tidemark.controller.ControllerSettings;
-import io.tidemark.controller.TopicConfig;
-import io.tidemark.group.GroupSettings;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
 import io.tidemark.quorum.QuorumSettings;
-import io.tidemark.replica.ReplicaSettings;
+import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.settings.SettingsReader;
 import io.tidemark.wire.WireSerializer;
 import java.time.Duration;

@@ -12,7 +12,7 @@ import akka.cluster.MemberStatus;
 import akka.testkit.TestActors;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import java.time.Duration;
 import java.util.Map;

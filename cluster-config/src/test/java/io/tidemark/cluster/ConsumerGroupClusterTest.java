@@ -27,7 +27,7 @@ import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicFailure;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.PartitionState;
-import io.tidemark.group.GroupRequests;
+import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;

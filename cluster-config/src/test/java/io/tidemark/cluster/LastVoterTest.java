@@ -2,7 +2,7 @@ package io.tidemark.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;

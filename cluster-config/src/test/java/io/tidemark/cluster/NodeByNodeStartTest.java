@@ -7,7 +7,7 @@ import io.tidemark.inspect.StorageInspection;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.VotersRecord;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.PartitionReplica;
+import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.wire.BrokerActors;

@@ -12,7 +12,7 @@ import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.VotersRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replica.PartitionReplica;
+import io.tidemark.replica.actor.PartitionReplica;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

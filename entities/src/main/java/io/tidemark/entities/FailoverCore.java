@@ -2,11 +2,11 @@ package io.tidemark.entities;
 
 import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
-import io.tidemark.controller.Broker;
 import io.tidemark.entities.FailoverEffect.Confirm;
 import io.tidemark.entities.FailoverEffect.Down;
 import io.tidemark.entities.FailoverEffect.EndNode;
 import io.tidemark.entities.FailoverEffect.Report;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerResponse;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package io.tidemark.entities;
 
 import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.Failovers;
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import java.time.Duration;
 import java.time.Instant;
 import org.slf4j.Logger;

@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

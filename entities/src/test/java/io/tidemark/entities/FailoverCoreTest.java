@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.controller.Broker;
 import io.tidemark.entities.FailoverCore.Member;
 import io.tidemark.entities.FailoverEffect.Confirm;
 import io.tidemark.entities.FailoverEffect.Down;
 import io.tidemark.entities.FailoverEffect.EndNode;
 import io.tidemark.entities.FailoverEffect.Report;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
 import java.util.ArrayList;
 import java.util.List;

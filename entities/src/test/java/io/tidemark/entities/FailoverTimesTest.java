@@ -3,8 +3,8 @@ package io.tidemark.entities;
 import static io.tidemark.entities.FailoverCoreTest.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.controller.Broker;
 import io.tidemark.entities.FailoverTimes.Measured;
+import io.tidemark.metadata.Broker;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

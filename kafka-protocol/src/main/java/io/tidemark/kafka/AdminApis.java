@@ -2,6 +2,13 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.kafka.admin.ClusterRequests;
+import io.tidemark.kafka.admin.ConfigRequests;
+import io.tidemark.kafka.admin.LogDirRequests;
+import io.tidemark.kafka.admin.PartitionRequests;
+import io.tidemark.kafka.admin.TopicDescriptions;
+import io.tidemark.kafka.admin.TopicRequests;
+import io.tidemark.kafka.group.GroupAdminRequests;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AddRaftVoterRequest;
 import org.apache.kafka.common.requests.AlterConfigsRequest;

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import io.tidemark.kafka.common.Exchange;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.Quota;

@@ -1,6 +1,8 @@
 package io.tidemark.kafka;
 
 import io.tidemark.common.Acl;
+import io.tidemark.kafka.common.Exchange;
+import io.tidemark.kafka.common.SilentLogs;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.Quotas;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Reads requests from all connections, and writes the answers, on one thread. Requests of one
  * connection are worked on at the same time, and answered in their order.
  */
-final class ConnectionLoop implements Runnable, AutoCloseable {
+public final class ConnectionLoop implements Runnable, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLoop.class);
 
   /** Larger than a produce request with a batch for each of many partitions. */

@@ -2,8 +2,10 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.kafka.common.Client;
+import io.tidemark.kafka.common.Steps;
 import io.tidemark.protocol.Access;
-import io.tidemark.request.Caller;
+import io.tidemark.security.Caller;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;

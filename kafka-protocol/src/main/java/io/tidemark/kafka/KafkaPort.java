@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.ClientPort;
+import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.security.Quotas;
 import io.tidemark.security.RareLog;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import com.typesafe.config.Config;
 import io.tidemark.broker.ClientPort;
+import io.tidemark.kafka.common.KafkaSettings;
 import java.util.Optional;
 
 /** Opens the port for Kafka's clients, if {@code tidemark.kafka.port} is set. */

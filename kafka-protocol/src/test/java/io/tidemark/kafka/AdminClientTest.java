@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What Kafka's admin client can do beyond the commands that the module kafka-interop compares. */
+/** What Kafka's admin client can do beyond the commands that the module system-tests compares. */
 @Timeout(120)
 class AdminClientTest {
   private static final int PORT = FreePorts.find(1).get(0);

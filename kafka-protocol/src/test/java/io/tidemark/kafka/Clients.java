@@ -9,15 +9,15 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka's Java clients at a port of this machine, with settings as name and value in turn. */
-final class Clients {
+public final class Clients {
   private Clients() {}
 
-  static KafkaProducer<String, String> producer(int port, String... settings) {
+  public static KafkaProducer<String, String> producer(int port, String... settings) {
     return new KafkaProducer<>(
         config(port, settings), new StringSerializer(), new StringSerializer());
   }
 
-  static KafkaConsumer<String, String> consumer(int port, String... settings) {
+  public static KafkaConsumer<String, String> consumer(int port, String... settings) {
     return new KafkaConsumer<>(
         config(port, settings), new StringDeserializer(), new StringDeserializer());
   }

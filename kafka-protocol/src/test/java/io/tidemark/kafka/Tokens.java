@@ -13,10 +13,10 @@ import org.jose4j.jwt.JwtClaims;
 import org.jose4j.lang.JoseException;
 
 /** An issuer of OAuth tokens. Its keys and tokens are files, given as URLs. */
-final class Tokens {
+public final class Tokens {
   private final RsaJsonWebKey key;
 
-  Tokens() {
+  public Tokens() {
     try {
       key = RsaJwkGenerator.generateJwk(2_048);
     } catch (JoseException e) {
@@ -24,11 +24,11 @@ final class Tokens {
     }
   }
 
-  String publicKeys() {
+  public String publicKeys() {
     return urlOf(new JsonWebKeySet(key).toJson());
   }
 
-  String issue(String issuer, String audience) throws JoseException {
+  public String issue(String issuer, String audience) throws JoseException {
     JwtClaims claims = new JwtClaims();
     claims.setSubject("alice");
     claims.setIssuer(issuer);

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.FreePorts;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.request.RequestCount;
+import io.tidemark.security.RequestCount;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.metrics.Latencies;
-import io.tidemark.request.RequestCount;
+import io.tidemark.security.RequestCount;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;

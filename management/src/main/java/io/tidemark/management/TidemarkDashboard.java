@@ -10,7 +10,7 @@ import akka.management.javadsl.ManagementRouteProviderSettings;
 import com.typesafe.config.Config;
 import io.tidemark.management.http.DashboardRoutes;
 import io.tidemark.management.watch.ClusterWatch;
-import io.tidemark.request.Caller;
+import io.tidemark.security.Caller;
 import java.util.regex.Pattern;
 
 /**

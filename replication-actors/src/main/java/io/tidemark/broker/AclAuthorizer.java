@@ -1,10 +1,10 @@
 package io.tidemark.broker;
 
 import io.tidemark.common.Acl.Operation;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Access;
-import io.tidemark.request.Authorizer;
-import io.tidemark.request.Caller;
+import io.tidemark.security.Authorizer;
+import io.tidemark.security.Caller;
 import io.tidemark.security.SecuritySettings;
 import java.util.function.Supplier;
 

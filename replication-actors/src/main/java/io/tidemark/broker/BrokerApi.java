@@ -1,7 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
@@ -10,7 +10,7 @@ import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.request.Caller;
+import io.tidemark.security.Caller;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;

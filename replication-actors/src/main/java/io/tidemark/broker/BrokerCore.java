@@ -4,7 +4,7 @@ import io.tidemark.broker.BrokerEffect.AskController;
 import io.tidemark.broker.BrokerEffect.Report;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;

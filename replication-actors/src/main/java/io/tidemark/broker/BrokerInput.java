@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;

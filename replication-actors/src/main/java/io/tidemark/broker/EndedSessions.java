@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -2,9 +2,9 @@ package io.tidemark.broker;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
-import io.tidemark.controller.Topic;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package io.tidemark.broker;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.tidemark.broker;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.controller.OfflineReplicas;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;

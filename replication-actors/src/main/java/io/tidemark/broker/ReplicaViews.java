@@ -1,10 +1,10 @@
 package io.tidemark.broker;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
-import io.tidemark.controller.Topic;
-import io.tidemark.controller.TopicConfig;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;

@@ -4,6 +4,7 @@ import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
@@ -12,12 +13,12 @@ import java.util.NavigableSet;
 import java.util.Set;
 
 /** Creates, deletes and lists access rules. A repeated request changes nothing. */
-final class AclChanges {
-  static final int MAX_ACLS = 10_000;
+public final class AclChanges {
+  public static final int MAX_ACLS = 10_000;
 
   private AclChanges() {}
 
-  static ControllerResponse alter(ControllerRequest.AlterAcls request, Changes changes) {
+  public static ControllerResponse alter(ControllerRequest.AlterAcls request, Changes changes) {
     if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
       return refuse(
           ErrorCode.INVALID_REQUEST,

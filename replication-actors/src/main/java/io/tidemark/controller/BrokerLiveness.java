@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;

@@ -1,5 +1,7 @@
 package io.tidemark.controller;
 
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,9 @@
 package io.tidemark.controller;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
@@ -17,23 +20,23 @@ import java.util.Set;
  * Builds one atomic batch of metadata records. Each record is applied immediately, so that later
  * decisions in the same batch see it.
  */
-final class Changes {
+public final class Changes {
   private final List<MetadataRecord> records = new ArrayList<>();
   private MetadataImage image;
 
-  Changes(MetadataImage latest) {
+  public Changes(MetadataImage latest) {
     image = latest;
   }
 
-  MetadataImage image() {
+  public MetadataImage image() {
     return image;
   }
 
-  List<MetadataRecord> records() {
+  public List<MetadataRecord> records() {
     return records;
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return records.isEmpty();
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;

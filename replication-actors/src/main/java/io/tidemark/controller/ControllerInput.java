@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 

@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.metadata.TopicConfig;
 import java.time.Duration;
 import java.util.Map;
 

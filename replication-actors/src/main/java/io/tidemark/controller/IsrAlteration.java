@@ -4,6 +4,8 @@ import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
 import io.tidemark.protocol.ControllerResponse;

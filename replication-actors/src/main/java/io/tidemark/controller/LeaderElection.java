@@ -1,6 +1,8 @@
 package io.tidemark.controller;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.TopicConfig;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

@@ -4,14 +4,14 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse.Failed;
 
 /** Creates the answer to a rejected request, which has changed nothing. */
-final class Refusal {
+public final class Refusal {
   private Refusal() {}
 
   /**
    * @param message what failed, for which object, and what to do; a format for {@link
    *     String#format}
    */
-  static Failed refuse(ErrorCode error, String message, Object... arguments) {
+  public static Failed refuse(ErrorCode error, String message, Object... arguments) {
     return new Failed(error, message.formatted(arguments));
   }
 }

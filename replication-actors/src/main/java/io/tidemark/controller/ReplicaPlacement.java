@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.metadata.Broker;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

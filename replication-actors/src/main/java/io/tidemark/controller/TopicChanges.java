@@ -3,6 +3,9 @@ package io.tidemark.controller;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
 import io.tidemark.protocol.ControllerRequest.CreatePartitions;
 import io.tidemark.protocol.ControllerRequest.DeleteTopic;

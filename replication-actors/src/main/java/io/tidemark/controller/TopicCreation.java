@@ -3,6 +3,9 @@ package io.tidemark.controller;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
@@ -13,14 +16,14 @@ import io.tidemark.protocol.TopicName;
 import java.util.Map;
 
 /** Creates a topic with all of its partitions in one atomic batch. */
-final class TopicCreation {
+public final class TopicCreation {
   static final int MAX_PARTITIONS = 1_000;
 
   /**
    * When a broker fails, one batch changes all of its partitions, and that batch must not be too
    * large.
    */
-  static final int MAX_PARTITIONS_IN_ALL = 10_000;
+  public static final int MAX_PARTITIONS_IN_ALL = 10_000;
 
   private static final int INTERNAL_REPLICAS = 3;
 

@@ -4,6 +4,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerEffect.AskLogEnd;
 import io.tidemark.controller.ControllerEffect.Warn;
 import io.tidemark.controller.ControllerInput.LogEndReported;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;

@@ -1,6 +1,8 @@
 package io.tidemark.controller;
 
 import io.tidemark.controller.ControllerEffect.Warn;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import java.util.List;
 

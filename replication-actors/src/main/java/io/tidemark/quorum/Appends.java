@@ -3,8 +3,8 @@ package io.tidemark.quorum;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replica.GatheredBatches;
-import io.tidemark.replica.LogWriter;
+import io.tidemark.replication.GatheredBatches;
+import io.tidemark.replication.LogWriter;
 import java.nio.ByteBuffer;
 
 /**

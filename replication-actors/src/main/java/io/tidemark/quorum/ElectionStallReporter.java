@@ -2,7 +2,7 @@ package io.tidemark.quorum;
 
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;

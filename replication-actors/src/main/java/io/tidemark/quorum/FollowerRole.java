@@ -9,11 +9,11 @@ import io.tidemark.log.LogSnapshot;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
-import io.tidemark.replica.FollowerCore;
-import io.tidemark.replica.FollowerCore.Following;
-import io.tidemark.replica.LogWriter;
-import io.tidemark.replica.ReplicaEffect;
-import io.tidemark.replica.Step;
+import io.tidemark.replication.FollowerCore;
+import io.tidemark.replication.FollowerCore.Following;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.Step;
 import java.util.function.Consumer;
 
 /** Follows one leader during one epoch, and suspects it when its answers stop. */

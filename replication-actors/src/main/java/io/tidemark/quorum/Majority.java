@@ -1,8 +1,8 @@
 package io.tidemark.quorum;
 
 import io.tidemark.log.LogEvent.Voter;
-import io.tidemark.replica.CommitRule;
-import io.tidemark.replica.FollowerProgress;
+import io.tidemark.replication.CommitRule;
+import io.tidemark.replication.FollowerProgress;
 import java.util.Map;
 import java.util.function.Supplier;
 

@@ -8,7 +8,7 @@ import io.tidemark.protocol.QuorumMessage.HelloRequest;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteRequest;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 
 /**
  * An action that the quorum's core requests; actions must be executed in order. The actor makes no

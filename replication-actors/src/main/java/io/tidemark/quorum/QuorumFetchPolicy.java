@@ -3,7 +3,7 @@ package io.tidemark.quorum;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.FetchPolicy;
+import io.tidemark.replication.FetchPolicy;
 
 /** Fetches of the metadata log are never throttled or sent to another replica. */
 final class QuorumFetchPolicy implements FetchPolicy {

@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.replica.ReplicaSettings;
+import io.tidemark.replication.ReplicaSettings;
 
 /**
  * Settings for elections and replication in the quorum. A dead leader is replaced within about 1.5

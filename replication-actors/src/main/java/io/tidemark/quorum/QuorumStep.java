@@ -1,8 +1,8 @@
 package io.tidemark.quorum;
 
 import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.replica.ReplicaEffect;
-import io.tidemark.replica.Step;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.Step;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

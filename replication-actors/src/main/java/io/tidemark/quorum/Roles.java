@@ -16,9 +16,9 @@ import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage.HelloRequest;
 import io.tidemark.protocol.QuorumMessage.VoteRequest;
-import io.tidemark.replica.CommitRule;
-import io.tidemark.replica.FollowerCore.Following;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.CommitRule;
+import io.tidemark.replication.FollowerCore.Following;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -7,9 +7,9 @@ import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replica.FollowerCore.Following;
-import io.tidemark.replica.ReplicaEffect.Report;
-import io.tidemark.replica.ReplicaEffect.Send;
+import io.tidemark.replication.FollowerCore.Following;
+import io.tidemark.replication.ReplicaEffect.Report;
+import io.tidemark.replication.ReplicaEffect.Send;
 import java.nio.ByteBuffer;
 
 /**

@@ -4,7 +4,7 @@ import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.LogState;
-import io.tidemark.replica.LogWriter;
+import io.tidemark.replication.LogWriter;
 import java.util.List;
 
 /**

@@ -4,7 +4,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.VoteRecorded;
 import io.tidemark.log.LogState;
-import io.tidemark.replica.LogWriter;
+import io.tidemark.replication.LogWriter;
 import java.util.function.Consumer;
 
 /**

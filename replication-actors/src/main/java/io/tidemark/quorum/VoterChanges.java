@@ -2,8 +2,8 @@ package io.tidemark.quorum;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.Voter;
-import io.tidemark.replica.FollowerProgress;
-import io.tidemark.replica.LeaderCore;
+import io.tidemark.replication.FollowerProgress;
+import io.tidemark.replication.LeaderCore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -4,9 +4,12 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
-import io.tidemark.replica.DelayedFetches.DelayedFetch;
-import io.tidemark.replica.ReplicaEffect.Answer;
-import io.tidemark.replica.ReplicaEffect.ReadAndAnswer;
+import io.tidemark.replication.DelayedFetches;
+import io.tidemark.replication.DelayedFetches.DelayedFetch;
+import io.tidemark.replication.ReplicaEffect.Answer;
+import io.tidemark.replication.ReplicaEffect.ReadAndAnswer;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
 
 /**
  * Readers of a follower. They get records up to the high watermark that the follower knows, and

@@ -21,7 +21,7 @@ public final class DelayedWakeUps {
   private final ReplicaCore core;
   private List<Waiting> waiting = new ArrayList<>();
 
-  DelayedWakeUps(ReplicaCore core) {
+  public DelayedWakeUps(ReplicaCore core) {
     this.core = core;
   }
 
@@ -29,7 +29,7 @@ public final class DelayedWakeUps {
    * Adds a caller, and removes those that another replica has already notified. So the list stays
    * short.
    */
-  void add(long beyond, IsolationLevel isolation, WakeUp wakeUp) {
+  public void add(long beyond, IsolationLevel isolation, WakeUp wakeUp) {
     waiting.removeIf(each -> each.wakeUp().isOver());
     if (readableEnd(isolation) > beyond) {
       wakeUp.wake();
@@ -38,7 +38,7 @@ public final class DelayedWakeUps {
     }
   }
 
-  void advanced() {
+  public void advanced() {
     if (!waiting.isEmpty()) {
       waiting.removeIf(
           each -> {
@@ -57,7 +57,7 @@ public final class DelayedWakeUps {
         : core.highWatermark();
   }
 
-  void all() {
+  public void all() {
     List<Waiting> woken = waiting;
     waiting = new ArrayList<>();
     woken.forEach(each -> each.wakeUp().wake());

@@ -3,6 +3,10 @@ package io.tidemark.replica;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.replica.PartitionView.Peer;
+import io.tidemark.replication.FetchPolicy;
+import io.tidemark.replication.FollowerProgress;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.TokenBucket;
 import java.util.Map;
 
 /**

@@ -8,6 +8,10 @@ import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.replication.FollowerCore;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.Step;
+import io.tidemark.replication.Throttle;
 
 /**
  * Follows a partition's leader during one epoch: {@link FollowerCore} with a throttle, and with

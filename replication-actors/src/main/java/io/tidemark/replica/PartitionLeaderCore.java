@@ -20,6 +20,13 @@ import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.replication.FollowerProgress;
+import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
+import io.tidemark.replication.TokenBucket;
 
 /**
  * Leads a partition during one epoch: {@link LeaderCore} with in-sync replicas and produce

@@ -10,10 +10,16 @@ import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.replica.FollowerCore.Following;
 import io.tidemark.replica.PartitionLeaderCore.LeaderStart;
 import io.tidemark.replica.Role.Active;
 import io.tidemark.replica.Role.Idle;
+import io.tidemark.replication.FollowerCore;
+import io.tidemark.replication.FollowerCore.Following;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
+import io.tidemark.replication.Throttle;
 import java.util.List;
 
 /**

@@ -3,6 +3,7 @@ package io.tidemark.replica;
 import io.tidemark.log.LogEvent;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.replication.Step;
 
 /** What a partition's replica does during one leader epoch. */
 sealed interface Role {

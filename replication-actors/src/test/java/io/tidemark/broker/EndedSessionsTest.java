@@ -3,7 +3,7 @@ package io.tidemark.broker;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

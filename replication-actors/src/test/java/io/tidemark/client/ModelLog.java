@@ -9,7 +9,7 @@ import java.util.List;
  * What a partition's leaders agree on: the tokens of its records in their order, and for the rules
  * of idempotence the batches that they came in. What is not committed may be lost with a leader.
  */
-final class ModelLog {
+public final class ModelLog {
   private static final int REMEMBERED = 5;
 
   /** A leader knows this many batches of each producer. */
@@ -18,10 +18,10 @@ final class ModelLog {
   private final List<Long> tokens = new ArrayList<>();
   private final List<Appended> batches = new ArrayList<>();
   private int committedBatches;
-  int leader;
-  int epoch = 1;
+  public int leader;
+  public int epoch = 1;
 
-  ModelLog(int leader) {
+  public ModelLog(int leader) {
     this.leader = leader;
   }
 
@@ -29,9 +29,9 @@ final class ModelLog {
    * @param error NONE when the batch is in the log
    * @param end the offset behind it
    */
-  record Verdict(ErrorCode error, long offset, long end) {}
+  public record Verdict(ErrorCode error, long offset, long end) {}
 
-  Verdict append(RecordBatch batch, List<Long> itsTokens) {
+  public Verdict append(RecordBatch batch, List<Long> itsTokens) {
     List<Appended> known =
         batches.stream().filter(it -> it.producerId() == batch.producerId()).toList();
     if (batch.hasProducerId() && !known.isEmpty()) {
@@ -52,24 +52,24 @@ final class ModelLog {
     return new Verdict(ErrorCode.NONE, offset, tokens.size());
   }
 
-  void commit() {
+  public void commit() {
     committedBatches = batches.size();
   }
 
-  long committed() {
+  public long committed() {
     return committedBatches == batches.size()
         ? tokens.size()
         : batches.get(committedBatches).offset();
   }
 
-  int uncommittedBatches() {
+  public int uncommittedBatches() {
     return batches.size() - committedBatches;
   }
 
   /**
    * @param lost how many of the youngest batches, none of them committed, the new leader lacks
    */
-  void leaderIs(int newLeader, int lost) {
+  public void leaderIs(int newLeader, int lost) {
     leader = newLeader;
     epoch++;
     for (int i = 0; i < lost; i++) {
@@ -78,7 +78,7 @@ final class ModelLog {
     }
   }
 
-  List<Long> tokens() {
+  public List<Long> tokens() {
     return tokens;
   }
 }

@@ -13,6 +13,8 @@ import io.tidemark.controller.ControllerInput.Committed;
 import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
@@ -36,7 +38,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /** A controller with its log; everything commits at once unless {@link #holdCommits} was called. */
-final class ControllerFixture {
+public final class ControllerFixture {
   static final long SECOND = Duration.ofSeconds(1).toNanos();
 
   final Map<Long, ControllerResponse> replies = new HashMap<>();
@@ -46,7 +48,7 @@ final class ControllerFixture {
   private final Map<Integer, LogEndReported> logEnds = new HashMap<>();
   final ControllerCore core;
   private long topics;
-  MetadataImage image = MetadataImage.EMPTY.apply(0, new LeaderStarted(1, 1));
+  public MetadataImage image = MetadataImage.EMPTY.apply(0, new LeaderStarted(1, 1));
   long now = 100 * SECOND;
   private final Map<Integer, Long> epochs = new HashMap<>();
   private boolean commits = true;
@@ -72,7 +74,7 @@ final class ControllerFixture {
   }
 
   /** Registered and unfenced brokers with these ids. */
-  static ControllerFixture withBrokers(int... ids) {
+  public static ControllerFixture withBrokers(int... ids) {
     ControllerFixture fixture = new ControllerFixture();
     for (int id : ids) {
       fixture.start(id);
@@ -89,7 +91,7 @@ final class ControllerFixture {
     send(new Committed(image.nextOffset()));
   }
 
-  void send(ControllerInput input) {
+  public void send(ControllerInput input) {
     for (ControllerEffect effect : core.on(input, now)) {
       if (effect instanceof Append append) {
         assertEquals(image.nextOffset(), append.baseOffset());
@@ -124,12 +126,12 @@ final class ControllerFixture {
   }
 
   /** What that broker's replicas answer from now on; those of others are silent. */
-  void logEnds(int broker, int lastEpoch, long endOffset) {
+  public void logEnds(int broker, int lastEpoch, long endOffset) {
     logEnds.put(broker, new LogEndReported(null, broker, -1, lastEpoch, endOffset));
   }
 
   /** Two ticks: the answers to what the first one asks are there at the second. */
-  void tick() {
+  public void tick() {
     send(new Tick());
     send(new Tick());
   }
@@ -140,11 +142,11 @@ final class ControllerFixture {
     return sent;
   }
 
-  ControllerResponse ask(ControllerRequest request) {
+  public ControllerResponse ask(ControllerRequest request) {
     return replies.get(post(request));
   }
 
-  ErrorCode error(ControllerRequest request) {
+  public ErrorCode error(ControllerRequest request) {
     return ask(request).error();
   }
 
@@ -204,11 +206,11 @@ final class ControllerFixture {
         lost);
   }
 
-  void start(int id) {
+  public void start(int id) {
     restart(id, 1, true);
   }
 
-  void restart(int id, int incarnation, boolean clean) {
+  public void restart(int id, int incarnation, boolean clean) {
     register(id, incarnation, clean);
     beat(id);
   }
@@ -227,32 +229,32 @@ final class ControllerFixture {
     return (HeartbeatAnswered) ask(new Heartbeat(id, epoch(id), image.nextOffset(), false));
   }
 
-  HeartbeatAnswered leave(int id) {
+  public HeartbeatAnswered leave(int id) {
     return (HeartbeatAnswered) ask(new Heartbeat(id, epoch(id), image.nextOffset(), true));
   }
 
-  void die(int id) {
+  public void die(int id) {
     ask(new BrokerDied(id, image.brokers().get(id).incarnation()));
   }
 
-  PartitionId create(String name, int replicationFactor, Map<String, String> configs) {
+  public PartitionId create(String name, int replicationFactor, Map<String, String> configs) {
     TopicCreated created =
         (TopicCreated) ask(new CreateTopic(topicId(), name, 1, replicationFactor, configs));
     return new PartitionId(created.topicId(), 0);
   }
 
   /** Another one each time. */
-  UUID topicId() {
+  public UUID topicId() {
     topics++;
     return new UUID(topics, topics);
   }
 
-  PartitionState state(PartitionId partition) {
+  public PartitionState state(PartitionId partition) {
     return image.partition(partition);
   }
 
   /** What the leader would propose now. */
-  AlterPartition proposal(PartitionId partition, List<Integer> isr) {
+  public AlterPartition proposal(PartitionId partition, List<Integer> isr) {
     PartitionState state = state(partition);
     return new AlterPartition(
         partition,
@@ -264,7 +266,7 @@ final class ControllerFixture {
         false);
   }
 
-  ErrorCode propose(PartitionId partition, List<Integer> isr) {
+  public ErrorCode propose(PartitionId partition, List<Integer> isr) {
     return error(proposal(partition, isr));
   }
 }

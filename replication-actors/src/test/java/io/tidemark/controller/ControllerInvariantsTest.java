@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerInput.Activated;
+import io.tidemark.metadata.Topic;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.tidemark.controller;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Map;

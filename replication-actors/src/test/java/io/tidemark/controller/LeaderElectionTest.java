@@ -3,6 +3,8 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.TopicConfig;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

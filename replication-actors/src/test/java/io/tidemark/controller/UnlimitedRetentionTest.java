@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import java.util.List;
 import java.util.Map;

@@ -23,7 +23,7 @@ import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.quorum.QuorumEffect.SendVote;
 import io.tidemark.quorum.QuorumSimulation.Node;
-import io.tidemark.replica.ReplicaEffect.Report;
+import io.tidemark.replication.ReplicaEffect.Report;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -16,7 +16,7 @@ import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replica.ReplicaEffect.Persist;
+import io.tidemark.replication.ReplicaEffect.Persist;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

@@ -16,7 +16,7 @@ import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.quorum.QuorumSimulation.Node;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

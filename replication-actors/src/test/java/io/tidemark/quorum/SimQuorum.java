@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.replica.CommitRule;
+import io.tidemark.replication.CommitRule;
 
 /** Builds quorum members with a mistake, for a shell outside of this package. */
 public final class SimQuorum {

@@ -1,7 +1,7 @@
 package io.tidemark.quorum;
 
 import io.tidemark.quorum.QuorumSimulation.Node;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;

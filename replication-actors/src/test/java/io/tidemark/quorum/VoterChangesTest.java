@@ -21,7 +21,7 @@ import io.tidemark.quorum.QuorumEffect.LostLeadership;
 import io.tidemark.quorum.QuorumEffect.VotersAppended;
 import io.tidemark.quorum.QuorumSimulation.Node;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

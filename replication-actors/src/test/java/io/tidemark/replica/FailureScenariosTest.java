@@ -11,6 +11,7 @@ import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.replica.ReplicaInput.Answered;
+import io.tidemark.replication.ReplicaScenario;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,10 @@ import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.replica.ReplicaInput.Answered;
-import io.tidemark.replica.ReplicaScenario.Packet;
+import io.tidemark.replication.ReplicaScenario;
+import io.tidemark.replication.ReplicaScenario.Packet;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.replica.ReplicaScenario.Proposal;
+import io.tidemark.replication.ReplicaScenario;
+import io.tidemark.replication.ReplicaScenario.Proposal;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -15,6 +15,7 @@ import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.replication.ReplicaScenario;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

@@ -11,6 +11,8 @@ import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.replication.ReplicaScenario;
+import io.tidemark.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;

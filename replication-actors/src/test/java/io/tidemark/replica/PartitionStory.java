@@ -9,6 +9,7 @@ import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.replication.ReplicaScenario;
 import io.tidemark.stories.Command;
 import io.tidemark.stories.Story;
 import java.nio.ByteBuffer;

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.replication.ReplicaScenario;
+import io.tidemark.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -8,6 +8,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.replication.ReplicaScenario;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

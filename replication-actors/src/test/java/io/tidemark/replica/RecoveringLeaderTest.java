@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.replication.ReplicaScenario;
+import io.tidemark.replication.ReplicaSettings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Batches as tests write and read them. */
-final class ScenarioBatches {
+public final class ScenarioBatches {
   /** Of all records, and of the leaders' clocks, in ms since the epoch. */
-  static final long TIMESTAMP = 1_700_000_000_000L;
+  public static final long TIMESTAMP = 1_700_000_000_000L;
 
   private ScenarioBatches() {}
 
   /** As a producer without an identity sends it. */
-  static ByteBuffer batch(String... values) {
+  public static ByteBuffer batch(String... values) {
     return builderOf(values).build(0, -1);
   }
 
@@ -37,12 +37,12 @@ final class ScenarioBatches {
   }
 
   /** As it lies in a log. */
-  static ByteBuffer stored(int epoch, long baseOffset, String... values) {
+  public static ByteBuffer stored(int epoch, long baseOffset, String... values) {
     return builderOf(values).build(baseOffset, epoch);
   }
 
   /** So many records, numbered by their offsets. */
-  static ByteBuffer numbered(int epoch, long baseOffset, int count) {
+  public static ByteBuffer numbered(int epoch, long baseOffset, int count) {
     String[] values = new String[count];
     Arrays.setAll(values, i -> "r" + (baseOffset + i));
     return stored(epoch, baseOffset, values);
@@ -58,7 +58,7 @@ final class ScenarioBatches {
   }
 
   /** Each record as {@code offset@epoch value}. */
-  static List<String> records(ByteBuffer batches) {
+  public static List<String> records(ByteBuffer batches) {
     List<String> found = new ArrayList<>();
     for (RecordBatch batch : RecordBatches.list(batches)) {
       for (Record record : batch.records()) {

@@ -7,6 +7,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEventCodec;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.replication.ReplicaEffect;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -14,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A log in memory: what is durable, and the one event that is being written. */
-final class ScenarioDisk implements EntrySource {
+public final class ScenarioDisk implements EntrySource {
   /** In ms since the epoch; so old are the scenario's records, too. */
   static final long WRITTEN_AT = 1_700_000_000_000L;
 
@@ -22,28 +23,28 @@ final class ScenarioDisk implements EntrySource {
   private LogState state = LogState.EMPTY;
   private LogEvent writing;
 
-  LogState state() {
+  public LogState state() {
     return state;
   }
 
-  void begin(LogEvent event) {
+  public void begin(LogEvent event) {
     if (writing != null) {
       throw new IllegalStateException("two writes at once: " + writing + ", " + event);
     }
     writing = event;
   }
 
-  boolean isWriting() {
+  public boolean isWriting() {
     return writing != null;
   }
 
   /** The event in flight is durable. */
-  void persist() {
+  public void persist() {
     put(writing.at(WRITTEN_AT));
     writing = null;
   }
 
-  void put(LogEvent event) {
+  public void put(LogEvent event) {
     ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
     LogEventCodec.encode(event, bytes);
     ByteBuffer entry = bytes.flip().asReadOnlyBuffer();
@@ -52,7 +53,7 @@ final class ScenarioDisk implements EntrySource {
   }
 
   /** What was in flight is gone. */
-  void crash() {
+  public void crash() {
     writing = null;
   }
 
@@ -65,7 +66,7 @@ final class ScenarioDisk implements EntrySource {
     }
   }
 
-  ByteBuffer read(LogState log, long from, long limit, int maxBytes) {
+  public ByteBuffer read(LogState log, long from, long limit, int maxBytes) {
     try {
       return new BatchReader(this, "log").read(log, from, limit, maxBytes);
     } catch (IOException e) {
@@ -73,7 +74,7 @@ final class ScenarioDisk implements EntrySource {
     }
   }
 
-  ListOffsetsResponse find(ReplicaEffect.FindAndAnswer find) {
+  public ListOffsetsResponse find(ReplicaEffect.FindAndAnswer find) {
     try {
       BatchReader.Found found =
           new BatchReader(this, "log").find(find.log(), find.timestamp(), find.limit());

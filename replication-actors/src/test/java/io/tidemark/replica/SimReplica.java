@@ -3,6 +3,9 @@ package io.tidemark.replica;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
 import java.util.Set;
 
 /**

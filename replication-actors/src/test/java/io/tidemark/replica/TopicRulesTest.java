@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.replication.ReplicaScenario;
 import org.junit.jupiter.api.Test;
 
 /** What a leader accepts depends on its topic. */

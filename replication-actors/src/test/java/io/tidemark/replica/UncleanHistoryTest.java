@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
+import io.tidemark.replication.ReplicaScenario;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,13 +3,13 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.controller.Broker;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.quorum.QuorumEffect;

@@ -2,12 +2,12 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.broker.CoordinatorsCore;
-import io.tidemark.broker.CoordinatorsEffect;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.coordinator.CoordinatorSettings;
-import io.tidemark.group.GroupSettings;
+import io.tidemark.coordinator.CoordinatorsCore;
+import io.tidemark.coordinator.CoordinatorsEffect;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;

@@ -2,6 +2,9 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.client.core.GroupMember;
+import io.tidemark.client.core.MemberEffect;
+import io.tidemark.client.core.MemberSettings;
 import io.tidemark.client.core.ProducerCoreSettings;
 import io.tidemark.client.core.SimProducer;
 import io.tidemark.client.core.TransactionCore;
@@ -9,9 +12,6 @@ import io.tidemark.client.core.TransactionEffect;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.group.GroupMember;
-import io.tidemark.group.MemberEffect;
-import io.tidemark.group.MemberSettings;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;

@@ -12,11 +12,11 @@ import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.quorum.QuorumEffect;
-import io.tidemark.replica.ReplicaEffect;
-import io.tidemark.replica.ReplicaEffect.Persist;
-import io.tidemark.replica.ReplicaEffect.Send;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaInput.Answered;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect.Persist;
+import io.tidemark.replication.ReplicaEffect.Send;
 
 /** Counts which branches of the protocol were taken, by what the cores say and want. */
 final class Covering {

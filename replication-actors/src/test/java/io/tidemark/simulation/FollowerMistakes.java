@@ -6,11 +6,11 @@ import io.tidemark.log.LogState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.Diverging;
-import io.tidemark.replica.ReplicaEffect;
-import io.tidemark.replica.ReplicaEffect.Persist;
-import io.tidemark.replica.ReplicaEffect.Send;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaInput.Answered;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect.Persist;
+import io.tidemark.replication.ReplicaEffect.Send;
 import java.util.IdentityHashMap;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import io.tidemark.group.GroupSimulation;
-import io.tidemark.group.GroupSimulation.Mutant;
+import io.tidemark.coordinator.group.GroupSimulation;
+import io.tidemark.coordinator.group.GroupSimulation.Mutant;
 import io.tidemark.simulation.Options.UsageException;
 import java.io.PrintStream;
 import java.util.ArrayList;

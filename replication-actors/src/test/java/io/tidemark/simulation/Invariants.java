@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.QuorumEffect;
 import java.util.LinkedHashMap;

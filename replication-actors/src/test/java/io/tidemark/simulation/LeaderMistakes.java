@@ -12,12 +12,12 @@ import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.replica.ReplicaCore;
-import io.tidemark.replica.ReplicaEffect.Answer;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaInput.Asked;
-import io.tidemark.replica.ReplicaSettings;
 import io.tidemark.replica.SimReplica;
-import io.tidemark.replica.Throttle;
+import io.tidemark.replication.ReplicaEffect.Answer;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
 
 /** How a leader, and whoever makes one, can go wrong: in what it commits, and in whom it counts. */
 final class LeaderMistakes {

@@ -3,7 +3,7 @@ package io.tidemark.simulation;
 import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;

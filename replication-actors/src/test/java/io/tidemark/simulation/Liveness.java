@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Map;

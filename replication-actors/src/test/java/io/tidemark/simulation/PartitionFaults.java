@@ -3,8 +3,8 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.MetadataImage;
-import io.tidemark.controller.TopicConfig;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
 import io.tidemark.protocol.PartitionId;

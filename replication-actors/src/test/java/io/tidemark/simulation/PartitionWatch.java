@@ -1,10 +1,10 @@
 package io.tidemark.simulation;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.SimReplica;

@@ -3,8 +3,8 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogState;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
@@ -15,7 +15,7 @@ import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.replica.PendingRequests;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.List;
 import java.util.UUID;

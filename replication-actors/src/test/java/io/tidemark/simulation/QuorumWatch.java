@@ -1,12 +1,12 @@
 package io.tidemark.simulation;
 
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogSnapshot;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.quorum.QuorumEffect;
-import io.tidemark.replica.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;

@@ -13,10 +13,10 @@ import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
 import io.tidemark.replica.ReplicaCore;
-import io.tidemark.replica.ReplicaEffect;
 import io.tidemark.replica.ReplicaInput;
-import io.tidemark.replica.ReplicaSettings;
-import io.tidemark.replica.Throttle;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
 import java.util.List;
 import java.util.function.Consumer;
 

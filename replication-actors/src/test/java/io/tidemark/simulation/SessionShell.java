@@ -4,8 +4,8 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.UUID;

@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
 import io.tidemark.controller.ControllerSettings;
-import io.tidemark.controller.TopicConfig;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.quorum.QuorumSettings;
-import io.tidemark.replica.ReplicaSettings;
+import io.tidemark.replication.ReplicaSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

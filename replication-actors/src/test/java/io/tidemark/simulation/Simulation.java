@@ -1,6 +1,6 @@
 package io.tidemark.simulation;
 
-import io.tidemark.controller.SimMetadata;
+import io.tidemark.metadata.SimMetadata;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;

@@ -5,11 +5,11 @@ import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.ReplicaCore;
-import io.tidemark.replica.ReplicaEffect;
-import io.tidemark.replica.ReplicaEffect.Persist;
-import io.tidemark.replica.ReplicaSettings;
 import io.tidemark.replica.SimReplica;
-import io.tidemark.replica.Throttle;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect.Persist;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
 
 /** How a replica can miss that an unclean leader has other records. */
 final class UncleanMistakes {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.controller.ControllerStory;
-import io.tidemark.group.GroupStory;
+import io.tidemark.coordinator.group.GroupStory;
 import io.tidemark.quorum.QuorumStory;
 import io.tidemark.replica.PartitionStory;
 import java.io.IOException;

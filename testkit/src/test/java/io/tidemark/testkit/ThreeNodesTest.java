@@ -3,10 +3,10 @@ package io.tidemark.testkit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.tidemark.client.ClusterNodes;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.common.PartitionState;
-import io.tidemark.group.GroupRequests;
+import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.TopicName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

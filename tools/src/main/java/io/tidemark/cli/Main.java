@@ -1,10 +1,10 @@
 package io.tidemark.cli;
 
-import io.tidemark.cli.bench.BenchCommand;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.ServiceLoader;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
       DemoCommand.class,
       LogCommand.class,
       QuorumCommand.class,
-      BenchCommand.class,
       CommandLine.HelpCommand.class
     })
 public final class Main implements Runnable {
@@ -57,6 +56,7 @@ public final class Main implements Runnable {
 
   static int execute(String... args) {
     CommandLine line = new CommandLine(new Main());
+    ServiceLoader.load(Subcommand.class).forEach(line::addSubcommand);
     line.setParameterExceptionHandler(Main::usage);
     line.setExecutionExceptionHandler(Main::failed);
     return line.execute(args);

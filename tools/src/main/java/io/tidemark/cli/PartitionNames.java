@@ -1,7 +1,7 @@
 package io.tidemark.cli;
 
-import io.tidemark.controller.MetadataRecordCodec;
 import io.tidemark.inspect.StorageInspection;
+import io.tidemark.metadata.MetadataRecordCodec;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.CorruptRecordException;

@@ -12,7 +12,7 @@ import io.tidemark.log.LogState;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.Epochs;
-import io.tidemark.replica.PartitionReplica;
+import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

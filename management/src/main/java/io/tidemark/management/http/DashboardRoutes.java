@@ -17,7 +17,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.request.Caller;
+import io.tidemark.security.Caller;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Objects;

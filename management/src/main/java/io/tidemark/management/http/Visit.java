@@ -4,9 +4,9 @@ import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.Acl.Operation;
-import io.tidemark.controller.Topic;
+import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
-import io.tidemark.request.Caller;
+import io.tidemark.security.Caller;
 import java.util.Map;
 
 /** One request to the API: who asks, and with which parameters. */

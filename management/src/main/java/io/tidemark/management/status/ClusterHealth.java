@@ -1,9 +1,9 @@
 package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
-import io.tidemark.controller.Topic;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
 import java.util.function.IntPredicate;
 
 /**

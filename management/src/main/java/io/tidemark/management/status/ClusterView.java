@@ -1,8 +1,8 @@
 package io.tidemark.management.status;
 
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.ReplicaStatus;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package io.tidemark.management.status;
 
-import io.tidemark.controller.Broker;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.management.status.ClusterView.State;
 import io.tidemark.management.status.Problem.Kind;
+import io.tidemark.metadata.Broker;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

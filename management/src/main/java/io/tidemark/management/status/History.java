@@ -1,8 +1,8 @@
 package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataChange;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
 import io.tidemark.management.status.Problem.Kind;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.ReplicaStatus;
 import java.util.ArrayList;

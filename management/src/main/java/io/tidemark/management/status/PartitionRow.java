@@ -1,7 +1,7 @@
 package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.MetadataImage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.ReplicaStatus;

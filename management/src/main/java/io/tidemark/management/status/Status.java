@@ -1,7 +1,7 @@
 package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Broker;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.TopicName;
 import java.util.List;
 

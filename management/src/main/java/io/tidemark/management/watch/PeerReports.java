@@ -2,12 +2,12 @@ package io.tidemark.management.watch;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.controller.Broker;
-import io.tidemark.controller.MetadataImage;
 import io.tidemark.management.status.ClusterView;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.management.status.Peer;
 import io.tidemark.management.status.Peer.Contact;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -35,7 +35,7 @@ public final class Plan {
 
     private final String name;
 
-    Flush(String name) {
+    public Flush(String name) {
       this.name = name;
     }
 

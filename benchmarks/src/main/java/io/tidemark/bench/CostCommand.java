@@ -1,0 +1,183 @@
+package io.tidemark.bench;
+
+import static io.tidemark.cli.local.Answers.await;
+
+import io.tidemark.client.Producer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * What a feature costs. The turns are short, so that a change in the machine's speed hits both
+ * sides.
+ */
+@Command(
+    name = "cost",
+    description = {
+      "Compares the throughput with a feature and without it, in turns of a second.",
+      "With metrics, one node is scraped in each turn. Transactions are committed every 100 ms."
+    })
+final class CostCommand implements Callable<Integer> {
+  private static final String TOPIC = "throughput";
+  private static final long RAMP_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+  private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final List<String> SETTINGS =
+      List.of("-Dtidemark.topic-defaults.retention-bytes=" + (16 << 20));
+
+  @Mixin private ClusterOptions cluster;
+  @Mixin private LoadOptions load = new LoadOptions(8);
+
+  @Parameters(paramLabel = "FEATURE", description = "metrics, tls or transactions.")
+  private String feature;
+
+  @Option(
+      names = "--pairs",
+      paramLabel = "N",
+      description = "How many pairs of turns count (default: ${DEFAULT-VALUE}).")
+  private int pairs = 45;
+
+  @Option(
+      names = "--warmup",
+      paramLabel = "N",
+      description = "Pairs before those (default: ${DEFAULT-VALUE}).")
+  private int warmup = 30;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    load.check(cluster);
+    cluster.require(
+        List.of("metrics", "tls", "transactions").contains(feature),
+        feature + "; allowed: metrics, tls, transactions");
+    cluster.require("--pairs", pairs, 1, 1_000);
+    cluster.require("--warmup", warmup, 0, 1_000);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("feature", feature);
+    parameters.put("pairs", pairs);
+    load.addTo(parameters);
+    cluster.addTo(parameters);
+    return Runs.execute(cluster, parameters, SETTINGS, this::measure);
+  }
+
+  private Figures measure(BenchCluster plain) throws Exception {
+    plain.createTopic(TOPIC, load.partitions());
+    Side without = new Side(plain, "");
+    Benchmark second =
+        other -> {
+          other.createTopic(TOPIC, load.partitions());
+          return compare(new Side(other, feature), without);
+        };
+    return switch (feature) {
+      case "metrics" -> BenchCluster.runWithHttp(cluster, SETTINGS, plain.progress(), second);
+      case "tls" -> BenchCluster.runWithTls(cluster, SETTINGS, plain.progress(), second);
+      default -> compare(new Side(plain, feature), without);
+    };
+  }
+
+  private Figures compare(Side with, Side without) throws Exception {
+    for (int pair = -warmup; pair < pairs; pair++) {
+      for (Side side : pair % 2 == 0 ? List.of(with, without) : List.of(without, with)) {
+        side.turn(pair);
+      }
+      int at = Math.max(0, pair);
+      with.bench
+          .progress()
+          .say(
+              "%s: %.0f records/s with %s, %.0f without"
+                  .formatted(
+                      pair < 0 ? "warming up" : "pair " + (pair + 1),
+                      with.rates[at],
+                      feature,
+                      without.rates[at]));
+    }
+    double[] ratios =
+        IntStream.range(0, pairs)
+            .mapToDouble(i -> with.rates[i] / without.rates[i])
+            .sorted()
+            .toArray();
+    Figures figures =
+        new Figures()
+            .add("with", "records/s with it, median", Window.median(with.rates), 0)
+            .add("without", "records/s without, median", Window.median(without.rates), 0)
+            .add("ratio", "ratio, median of the pairs", Window.median(ratios), 3)
+            .add("lowerQuartile", "ratio, lower quartile", ratios[pairs / 4], 3)
+            .add("upperQuartile", "ratio, upper quartile", ratios[pairs * 3 / 4], 3);
+    Window.addLatencies(figures, "with", " with it", with.latencies);
+    Window.addLatencies(figures, "without", " without", without.latencies);
+    return figures;
+  }
+
+  private final class Side {
+    private final BenchCluster bench;
+    private final boolean scraped;
+    private final boolean commits;
+    private final double[] rates = new double[pairs];
+    private final Histogram latencies = new Histogram(3);
+
+    Side(BenchCluster bench, String used) {
+      this.bench = bench;
+      this.scraped = used.equals("metrics");
+      this.commits = used.equals("transactions");
+    }
+
+    /** At first it commits all the time, because Java compiles only code that runs often. */
+    private long commitNanos(int pair) {
+      return !commits ? 0 : isEarly(pair) ? 1 : COMMIT_NANOS;
+    }
+
+    private boolean isEarly(int pair) {
+      return pair < -warmup / 2;
+    }
+
+    /**
+     * @param pair negative while it warms up
+     */
+    void turn(int pair) throws Exception {
+      Tally tally = new Tally(load.partitions());
+      Room room =
+          commits && isEarly(pair) ? new Room(64L * load.size(), load.size()) : load.room(1);
+      var settings = load.settings(bench.client()).withTransactionalId(commits ? "bench" : "");
+      Writer writer =
+          new Writer(
+              new Writer.Target(Producer.create(settings), TOPIC, load.size(), commitNanos(pair)),
+              tally,
+              room,
+              Pace.asRoomAllows(room),
+              Writer.Key.NONE);
+      bench.pauseUntil(System.nanoTime() + RAMP_NANOS);
+      tally.takeLatencies();
+      long first = tally.acknowledged();
+      long start = System.nanoTime();
+      if (scraped) {
+        scrape(bench.nodes().httpOf(1 + Math.floorMod(pair, BenchCluster.NODES)));
+      }
+      bench.pauseUntil(start + TURN_NANOS);
+      rates[Math.max(0, pair)] = (tally.acknowledged() - first) * 1e9 / (System.nanoTime() - start);
+      if (pair >= 0) {
+        latencies.add(tally.takeLatencies());
+      }
+      await(writer.stop());
+      if (tally.failed() > 0) {
+        throw new IllegalStateException("a record failed: " + tally.firstFailure());
+      }
+    }
+  }
+
+  private static void scrape(String address) throws IOException {
+    try (InputStream metrics = URI.create("http://" + address + "/metrics").toURL().openStream()) {
+      metrics.readAllBytes();
+    }
+  }
+}

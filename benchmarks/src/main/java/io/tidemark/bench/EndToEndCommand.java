@@ -1,0 +1,135 @@
+package io.tidemark.bench;
+
+import static io.tidemark.cli.local.Answers.await;
+
+import akka.Done;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.cli.local.ClusterSecurity;
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.ClusterNodes;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** From a producer to a reader. */
+@Command(
+    name = "endtoend",
+    description = {
+      "Writes, and reads along with a reader for each partition; reports how many records arrived,"
+          + " and how long each took from the time at which it was to be sent until its reader had"
+          + " it.",
+      "Without --rate it writes as fast as the cluster acknowledges: the latencies are then those"
+          + " of a full queue."
+    })
+final class EndToEndCommand implements Callable<Integer> {
+  private static final String TOPIC = "endtoend";
+  private static final int MAX_RATE = 10_000_000;
+  private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  @Mixin private ClusterOptions cluster;
+  @Mixin private LoadOptions load = new LoadOptions(8);
+  @Mixin private TimeOptions time;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Records a second, to all partitions together; 0 for all that goes (default).")
+  private int rate;
+
+  @Option(
+      names = "--as-node",
+      description =
+          "Uses the connections between nodes, like an embedded client, instead of the client port."
+              + " Needs --security none.")
+  private boolean asNode;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    load.check(cluster);
+    time.check(cluster);
+    cluster.require("--rate", rate, 0, MAX_RATE);
+    cluster.require(
+        !asNode || cluster.security() == ClusterSecurity.Mode.NONE,
+        "--as-node needs --security none, because the client cannot log in as a node");
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    parameters.put("rate", rate);
+    parameters.put("asNode", asNode);
+    load.addTo(parameters);
+    time.addTo(parameters);
+    cluster.addTo(parameters);
+    return Runs.execute(cluster, parameters, List.of(), this::measure);
+  }
+
+  private Figures measure(BenchCluster bench) throws Exception {
+    bench.createTopic(TOPIC, load.partitions());
+    Tally read = new Tally(load.partitions());
+    ActorSystem<?> system = bench.processes().system();
+    TidemarkClient client =
+        asNode
+            ? new TidemarkClient(system, new ClusterNodes(system, bench.nodes().addresses()))
+            : bench.client();
+    List<CompletionStage<Done>> streams = readAlong(client, system, read);
+    Tally written = new Tally(load.partitions());
+    Room room = load.room(1);
+    Writer writer =
+        new Writer(
+            load.target(client, TOPIC),
+            written,
+            room,
+            rate == 0 ? Pace.asRoomAllows(room) : Pace.atRate(room, rate, System.nanoTime()),
+            Writer.Key.TIME);
+    Window window = Window.measure(bench, read, time.warmup(), time.seconds());
+    await(writer.stop());
+    drain(bench, read, written);
+    Figures figures = new Figures();
+    window.addThroughput(figures, load.size());
+    window.addLatencies(figures);
+    window.used().addTo(figures, window.records());
+    long missed = Math.max(0, written.acknowledged() - read.acknowledged());
+    figures
+        .add("missed", "acknowledged, but not read", missed, 0)
+        .faultIf(missed > 0, missed + " acknowledged records did not reach their readers")
+        .faultIf(
+            streams.stream().anyMatch(it -> it.toCompletableFuture().isCompletedExceptionally()),
+            "a reader's stream has failed");
+    Kept.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
+    return figures;
+  }
+
+  private List<CompletionStage<Done>> readAlong(
+      TidemarkClient client, ActorSystem<?> system, Tally read) throws Exception {
+    List<CompletionStage<Done>> streams = new ArrayList<>();
+    for (int i = 0; i < load.partitions(); i++) {
+      int partition = i;
+      PartitionReader reader = await(client.reader(TOPIC, partition));
+      streams.add(
+          reader
+              .source(0)
+              .runForeach(
+                  record ->
+                      read.acknowledged(
+                          partition,
+                          record.key().getLong(record.key().position()),
+                          System.nanoTime()),
+                  system));
+    }
+    return streams;
+  }
+
+  private static void drain(BenchCluster bench, Tally read, Tally written)
+      throws InterruptedException {
+    long until = System.nanoTime() + DRAIN_NANOS;
+    while (read.acknowledged() < written.acknowledged() && System.nanoTime() < until) {
+      bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50));
+    }
+  }
+}

@@ -1,0 +1,278 @@
+package io.tidemark.bench;
+
+import io.tidemark.bench.accounts.AccountLoad;
+import io.tidemark.bench.accounts.AccountStore;
+import io.tidemark.bench.accounts.Accounts;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** How long sharded entities are away when their node fails. */
+@Command(
+    name = "entities-failover",
+    description = {
+      "Deposits into accounts, which are sharded entities of Akka, lets a node fail, and reports when"
+          + " its accounts are answered for by others. This process keeps the balances. It accepts"
+          + " every write, so that nothing but the nodes' leases protects them.",
+      "overlap: answers and writes of the failed node after others had taken over. lost: deposits"
+          + " that were acknowledged and are missing, or were made twice."
+    })
+final class EntitiesFailoverCommand implements Callable<Integer> {
+  private static final int MAX_ACCOUNTS = 10_000;
+  private static final int MAX_RATE = 20_000;
+  private static final int MAX_MINUTES = 10_000;
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(300);
+  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long FAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final double MILLI = 1e6;
+  private static final String MOST = "backMaxMs";
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(
+      names = "--fault",
+      paramLabel = "FAULT",
+      description =
+          "kill: the node's process is killed; cut: it does not reach the other nodes any more;"
+              + " suspend: it is stopped for 10 s, and continues; stop: it ends in order"
+              + " (default: ${DEFAULT-VALUE}).")
+  private String fault = "kill";
+
+  @Option(
+      names = "--node",
+      paramLabel = "NODE",
+      description =
+          "controller: the one with the controller, and at first the shard coordinator; other: one"
+              + " without (default: ${DEFAULT-VALUE}).")
+  private String node = "other";
+
+  @Option(
+      names = "--by",
+      paramLabel = "MEANS",
+      description =
+          "tidemark: the module entities; akka: Akka's split-brain resolver with its defaults; both:"
+              + " one after the other (default: ${DEFAULT-VALUE}).")
+  private String by = "tidemark";
+
+  @Option(
+      names = "--accounts",
+      paramLabel = "N",
+      description = "How many entities (default: ${DEFAULT-VALUE}).")
+  private int accounts = 100;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Deposits a second, about (default: ${DEFAULT-VALUE}).")
+  private int rate = 500;
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      description = "Goes on for so long with random faults of random nodes, two a minute.")
+  private int minutes;
+
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Chooses the random faults (default: another one each time, which is told).")
+  private long seed = System.nanoTime();
+
+  private AccountStore store;
+  private double stayed;
+
+  @Override
+  public Integer call() throws Exception {
+    cluster.check();
+    require("--fault", fault, List.of("kill", "cut", "suspend", "stop"));
+    require("--node", node, List.of("controller", "other"));
+    require("--by", by, List.of("tidemark", "akka", "both"));
+    cluster.require("--accounts", accounts, 3, MAX_ACCOUNTS);
+    cluster.require("--rate", rate, 1, MAX_RATE);
+    cluster.require("--minutes", minutes, 0, MAX_MINUTES);
+    Map<String, Object> parameters = new LinkedHashMap<>();
+    if (minutes > 0) {
+      parameters.put("minutes", minutes);
+      parameters.put("seed", seed);
+    } else {
+      parameters.put("fault", fault);
+      parameters.put("node", node);
+    }
+    parameters.put("by", by);
+    parameters.put("accounts", accounts);
+    parameters.put("rate", rate);
+    cluster.addTo(parameters);
+    try (AccountStore opened = new AccountStore()) {
+      store = opened;
+      return Runs.execute(cluster, parameters, settings(by), this::measure);
+    }
+  }
+
+  private void require(String option, String value, List<String> allowed) {
+    cluster.require(
+        allowed.contains(value),
+        "%s %s; allowed: %s".formatted(option, value, String.join(", ", allowed)));
+  }
+
+  private List<String> settings(String means) {
+    List<String> all = new ArrayList<>();
+    // The nodes are seconds old: their optimizing compilers would take the cores during the fault.
+    all.add("-XX:TieredStopAtLevel=1");
+    all.add("-D" + Accounts.STORE + "=" + store.port());
+    all.add("-Dakka.remote.artery.advanced.test-mode=on");
+    if (means.equals("akka")) {
+      all.add("-Dconfig.resource=accounts-akka.conf");
+      all.add("-Dakka.cluster.gossip-interval=1s");
+      all.add("-Dakka.cluster.leader-actions-interval=1s");
+      all.add("-Dakka.cluster.split-brain-resolver.stable-after=20s");
+      all.add("-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=3s");
+    } else {
+      all.add("-Dconfig.resource=accounts.conf");
+      // The settings of "tidemark node" would replace these three of entity-failover.conf.
+      all.add("-Dakka.cluster.gossip-interval=100ms");
+      all.add("-Dakka.cluster.leader-actions-interval=100ms");
+      all.add("-Dakka.cluster.downing-provider-class=io.tidemark.entities.EntityFailover");
+    }
+    return all;
+  }
+
+  private Figures measure(BenchCluster bench) throws Exception {
+    Figures figures = measureOne(bench);
+    if (by.equals("both")) {
+      bench.nodes().killAll();
+      bench.progress().say("the same with Akka's split-brain resolver and its defaults");
+      Figures akka =
+          BenchCluster.run(
+              cluster, (nodes, id) -> settings("akka"), bench.progress(), this::measureOne);
+      double most = akka.byName().get(MOST).value();
+      akka.faults().forEach(it -> bench.progress().say("with Akka's defaults: " + it));
+      figures
+          .add("akkaBackMaxMs", "with Akka's defaults, max, ms", most, 0)
+          .add("ratio", "so many times as long", most / figures.byName().get(MOST).value(), 1);
+    }
+    return figures;
+  }
+
+  private Figures measureOne(BenchCluster bench) throws Exception {
+    store.clear();
+    AccountLoad load =
+        new AccountLoad(
+            bench.processes().system().classicSystem(), bench.nodes().addresses(), accounts, rate);
+    List<Double> back = new ArrayList<>();
+    stayed = 0;
+    if (minutes == 0) {
+      failOnce(bench, load, EntityFault.valueOf(fault.toUpperCase(Locale.ROOT)), null, back);
+    } else {
+      Random random = new Random(seed);
+      long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+      while (System.nanoTime() < until) {
+        long nextAt = System.nanoTime() + FAULT_NANOS;
+        EntityFault next = EntityFault.values()[random.nextInt(EntityFault.values().length)];
+        failOnce(bench, load, next, 1 + random.nextInt(BenchCluster.NODES), back);
+        bench.pauseUntil(nextAt);
+        bench
+            .progress()
+            .say(
+                "so far: %d deposits, %d wrong writes, overlap %d (%d sent earlier)"
+                    .formatted(
+                        load.deposits(),
+                        store.wrong(),
+                        load.overlaps() + store.overlaps(),
+                        load.delayed()));
+      }
+    }
+    bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
+    long lost = load.stop(store) + store.wrong();
+    long overlap = load.overlaps() + store.overlaps();
+    if (lost == 0) {
+      bench.progress().say("all %,d balances are right".formatted(accounts));
+    }
+    double[] sorted = back.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+    return new Figures()
+        .add("backP50Ms", "accounts back after, p50, ms", Window.median(sorted), 0)
+        .add(MOST, "accounts back after, max, ms", sorted[sorted.length - 1], 0)
+        .add("othersMaxMs", "longest wait for other accounts, ms", stayed, 0)
+        .add("moved", "accounts that moved", sorted.length, 0)
+        .add("deposits", "deposits acknowledged", load.deposits(), 0)
+        .add("overlap", "answers and writes of a replaced node", overlap, 0)
+        .add("delayed", "of these, answers sent earlier", load.delayed(), 0)
+        .add("lost", "deposits lost or made twice", lost, 0)
+        .faultIf(overlap > 0, overlap + " answers or writes of a node that had been replaced")
+        .faultIf(lost > 0, lost + " deposits were lost or made twice");
+  }
+
+  /**
+   * @param chosen null for the one that the options name
+   */
+  private void failOnce(
+      BenchCluster bench, AccountLoad load, EntityFault next, Integer chosen, List<Double> back)
+      throws Exception {
+    await(bench, "accounts on all nodes", () -> load.owners().size() == BenchCluster.NODES);
+    int controller =
+        bench
+            .processes()
+            .awaitTopic(
+                "nodes up",
+                null,
+                it -> it.controllerId() > 0 && it.unfenced().size() == BenchCluster.NODES)
+            .controllerId();
+    int other = controller % BenchCluster.NODES + 1;
+    int failing = chosen != null ? chosen : node.equals("controller") ? controller : other;
+    bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
+
+    String address = bench.nodes().addresses().get(failing - 1);
+    // On a busy machine, the node may have lost its session and its accounts meanwhile.
+    await(bench, "accounts on node " + failing, () -> mark(load, address));
+    long failedAt = System.nanoTime();
+    next.strike(bench, load, failing);
+    await(
+        bench,
+        "accounts of node " + failing + " on other nodes",
+        () -> Arrays.stream(load.backAt()).allMatch(at -> at != 0));
+    double[] times =
+        Arrays.stream(load.backAt()).mapToDouble(at -> (at - failedAt) / MILLI).toArray();
+    Arrays.stream(times).forEach(back::add);
+    bench
+        .progress()
+        .say(
+            "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)"
+                .formatted(
+                    next.name().toLowerCase(Locale.ROOT),
+                    failing,
+                    failing == controller ? ", the controller" : "",
+                    times.length,
+                    Window.median(times),
+                    Arrays.stream(times).max().orElse(0)));
+    stayed = Math.max(stayed, load.longestStay() / MILLI);
+    next.end(bench, load, failing);
+  }
+
+  private boolean mark(AccountLoad load, String address) {
+    Set<String> owners = load.mark(address);
+    owners.forEach(store::replaced);
+    return !owners.isEmpty();
+  }
+
+  private static void await(BenchCluster bench, String what, BooleanSupplier condition)
+      throws Exception {
+    long until = System.nanoTime() + PATIENCE_NANOS;
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() > until) {
+        throw new IllegalStateException(
+            "%s: not within %d s".formatted(what, TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS)));
+      }
+      bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(20));
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package io.tidemark.bench;
+
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.SendCallback;
+import io.tidemark.client.Transaction;
+import java.nio.ByteBuffer;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+
+/** Writes numbered records to the partitions in turn, until it is told to stop. */
+final class Writer {
+  private static final int RANDOM_BYTES = 1 << 20;
+  private static final long SEED = 20_231_103;
+
+  /** What the key of each record is. */
+  enum Key {
+    NONE,
+    NUMBER,
+    /** The nano time from which its latency counts. */
+    TIME
+  }
+
+  /**
+   * Where to, and what.
+   *
+   * @param producer is closed in the end
+   * @param size of the values, in bytes
+   * @param commitNanos how long each transaction is written to; 0 for no transactions
+   */
+  record Target(
+      Producer<ByteBuffer, ByteBuffer> producer, String topic, int size, long commitNanos) {}
+
+  private final Target target;
+  private final Tally tally;
+  private final Room room;
+  private final Pace pace;
+  private final Key key;
+  private final byte[] random;
+  private final Thread thread;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private volatile boolean stopped;
+  private Transaction<ByteBuffer, ByteBuffer> transaction;
+  private CompletableFuture<Void> body = new CompletableFuture<>();
+  private long commitAt = System.nanoTime();
+
+  Writer(Target target, Tally tally, Room room, Pace pace, Key key) {
+    this.target = target;
+    this.tally = tally;
+    this.room = room;
+    this.pace = pace;
+    this.key = key;
+    this.random = new byte[RANDOM_BYTES + target.size()];
+    new Random(SEED).nextBytes(random);
+    this.thread = new Thread(this::run, "bench-writer");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      for (long number = 0; !stopped; number++) {
+        long since = pace.await(number);
+        if (since == Pace.SKIPPED) {
+          tally.failed("more was on its way than the producer's memory takes");
+        } else {
+          send(number, since);
+        }
+      }
+      ended.complete(null);
+    } catch (InterruptedException e) {
+      ended.complete(null);
+    } catch (RuntimeException e) {
+      ended.completeExceptionally(e);
+    } finally {
+      body.complete(null);
+    }
+  }
+
+  private void send(long number, long since) {
+    // Another piece of the same random bytes each time: nothing is made, and nothing compresses.
+    int at = (int) (number * 61 % RANDOM_BYTES);
+    ProducerRecord<ByteBuffer, ByteBuffer> record =
+        new ProducerRecord<>(
+            target.topic(),
+            (int) (number % tally.partitions()),
+            keyOf(number, since),
+            ByteBuffer.wrap(random, at, target.size()));
+    if (target.commitNanos() == 0) {
+      target.producer().send(record, new Told(since));
+    } else {
+      transactionAt(since).send(record, new Told(since));
+    }
+  }
+
+  private Transaction<ByteBuffer, ByteBuffer> transactionAt(long now) {
+    if (now - commitAt >= 0) {
+      commitAt = now + target.commitNanos();
+      body.complete(null);
+      body = new CompletableFuture<>();
+      target
+          .producer()
+          .transactAsync(
+              begun -> {
+                transaction = begun;
+                return body;
+              })
+          .thenAccept(tally::ended);
+    }
+    return transaction;
+  }
+
+  /** Made for each record, and kept until it is acknowledged: as small as can be. */
+  private final class Told implements SendCallback {
+    private final long since;
+
+    Told(long since) {
+      this.since = since;
+    }
+
+    @Override
+    public void onCompletion(RecordMetadata written, Throwable failure) {
+      room.give();
+      if (failure == null) {
+        tally.acknowledged(written.partition(), since, System.nanoTime());
+      } else {
+        tally.failed(failure.getMessage());
+      }
+    }
+  }
+
+  private ByteBuffer keyOf(long number, long since) {
+    return switch (key) {
+      case NONE -> null;
+      case NUMBER -> ByteBuffer.allocate(Long.BYTES).putLong(0, number);
+      case TIME -> ByteBuffer.allocate(Long.BYTES).putLong(0, since);
+    };
+  }
+
+  /** Sends no more; completes when all that was sent is acknowledged or has failed. */
+  CompletableFuture<Void> stop() {
+    stopped = true;
+    thread.interrupt();
+    return ended.thenCompose(nothing -> target.producer().close()).thenAccept(closed -> {});
+  }
+}

@@ -1,0 +1,62 @@
+package io.tidemark.bench.accounts;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.Address;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
+import akka.actor.Props;
+import akka.cluster.Cluster;
+import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingSettings;
+import akka.cluster.sharding.ShardRegion;
+
+/**
+ * Makes a node host accounts, as an application has sharded entities. Akka loads it where {@code
+ * akka.extensions} names it, as in {@code accounts.conf}.
+ */
+public final class Accounts extends AbstractExtensionId<Accounts.Region>
+    implements ExtensionIdProvider {
+  /** The system property with the port of the {@link AccountStore}. */
+  public static final String STORE = "accounts.store";
+
+  static final String REGION_PATH = "/system/sharding/account";
+  static final String NETWORK_PATH = "/system/accounts-network";
+  private static final int SHARDS = 30;
+
+  /** There is nothing to be asked of it. */
+  public static final class Region implements Extension {
+    private Region() {}
+  }
+
+  @Override
+  public Accounts lookup() {
+    return this;
+  }
+
+  @Override
+  public Region createExtension(ExtendedActorSystem system) {
+    Cluster cluster = Cluster.get(system);
+    Address self = cluster.selfAddress();
+    String owner =
+        "%s:%d#%d"
+            .formatted(
+                self.getHost().orElse(""),
+                self.getPort().orElse(0),
+                cluster.selfUniqueAddress().longUid());
+    StoreClient store = new StoreClient(Integer.getInteger(STORE));
+    ClusterSharding.get(system)
+        .start(
+            "account",
+            Props.create(Account.class, () -> new Account(owner, store)),
+            ClusterShardingSettings.create(system),
+            new ShardRegion.HashCodeMessageExtractor(SHARDS) {
+              @Override
+              public String entityId(Object message) {
+                return message.toString().substring(0, message.toString().indexOf(' '));
+              }
+            });
+    system.systemActorOf(Props.create(Network.class, Network::new), "accounts-network");
+    return new Region();
+  }
+}

@@ -1,0 +1,200 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorRef;
+import akka.japi.Pair;
+import akka.stream.BoundedSourceQueue;
+import akka.stream.RestartSettings;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerActor.Commits;
+import io.tidemark.client.internal.FetchMemory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Sources that read topics, alone or as a member of a consumer group. They follow the partitions'
+ * leaders, and fetch only a little more than the stream consumes. A record that cannot be
+ * deserialized fails the stream with its topic, partition and offset. The stream skips it instead
+ * if its supervision strategy resumes; {@link ConsumerSettings#withBadRecords} offers other
+ * choices. If a topic does not exist, the stream fails after 30 s.
+ */
+public final class Consumer {
+  /** More partitions than a cluster can have. */
+  private static final int MAX_PARTITIONS = 16_384;
+
+  private Consumer() {}
+
+  /** Stops a running consumer. */
+  public interface Control {
+
+    /** Completes the source. Offsets of emitted records can still be committed. */
+    CompletionStage<Done> stop();
+
+    /**
+     * Completes the source and waits until all emitted records are committed, or until the drain
+     * timeout. Then the consumer leaves the group.
+     */
+    CompletionStage<Done> shutdown();
+
+    /** Completes when the consumer has stopped for any reason. */
+    CompletionStage<Done> isShutdown();
+
+    /**
+     * Stops the source, waits until the stream has processed and committed all records, and shuts
+     * the consumer down.
+     */
+    default <T> CompletionStage<T> drainAndShutdown(CompletionStage<T> streamCompletion) {
+      return stop()
+          .thenCompose(stopped -> streamCompletion)
+          .handle((result, failure) -> shutdown().thenCompose(done -> streamCompletion))
+          .thenCompose(result -> result);
+    }
+  }
+
+  /** A control that also has the stream's completion, see {@link #createDrainingControl}. */
+  public record DrainingControl<T>(Control control, CompletionStage<T> streamCompletion) {
+
+    /**
+     * Stops the source, waits until the stream has processed and committed all records, and shuts
+     * the consumer down.
+     */
+    public CompletionStage<T> drainAndShutdown() {
+      return control.drainAndShutdown(streamCompletion);
+    }
+  }
+
+  /** Use it as {@code toMat(sink, Consumer::createDrainingControl)}. */
+  public static <T> DrainingControl<T> createDrainingControl(
+      Control control, CompletionStage<T> streamCompletion) {
+    return new DrainingControl<>(control, streamCompletion);
+  }
+
+  /** Records without commits. A member of a group always starts at the group's committed offset. */
+  public static <K, V> Source<ConsumerRecord<K, V>, Control> plainSource(
+      ConsumerSettings<K, V> settings, Subscription subscription) {
+    return feeds(settings, subscription, Commits.NONE)
+        .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
+        .via(new HandOver<>(settings, (feed, record) -> record));
+  }
+
+  /**
+   * Records with their offsets, to be committed after processing. Delivery is at-least-once, even
+   * when partitions move between members or nodes fail.
+   */
+  public static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
+      ConsumerSettings<K, V> settings, Subscription subscription) {
+    return committableSource(settings, subscription, Commits.BY_APPLICATION);
+  }
+
+  static <K, V> Source<CommittableMessage<K, V>, Control> committableSource(
+      ConsumerSettings<K, V> settings, Subscription subscription, Commits commits) {
+    return feeds(settings, subscription, commits)
+        .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
+        .via(committable(settings));
+  }
+
+  /**
+   * Emits one source for each partition that this consumer gets. A source completes when its
+   * partition moves to another member. Run every source: otherwise nobody reads its partition.
+   */
+  public static <K, V>
+      Source<Pair<TopicPartition, Source<CommittableMessage<K, V>, NotUsed>>, Control>
+          committablePartitionedSource(ConsumerSettings<K, V> settings, Subscription subscription) {
+    return feeds(settings, subscription, Commits.BY_APPLICATION)
+        .map(feed -> Pair.create(feed.partition(), feed.source().via(committable(settings))));
+  }
+
+  /**
+   * Restarts a consumer's stream after each failure, like Akka's {@code RestartSource}. Use the
+   * materialized control to drain the current consumer and to end the restarts.
+   *
+   * <p>If the stream fails while it drains, this source completes normally. The group then reads
+   * the uncommitted records again. This source fails when {@code settings} allow no further
+   * restart.
+   *
+   * @param consumer creates the stream, including its commits. If it throws, this source fails
+   */
+  public static <T> Source<T, Control> restartOnFailures(
+      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+    return ConsumerRestarts.source(settings, consumer);
+  }
+
+  private static <K, V> HandOver<K, V, CommittableMessage<K, V>> committable(
+      ConsumerSettings<K, V> settings) {
+    return new HandOver<>(
+        settings, (feed, record) -> new CommittableMessage<>(record, feed.committable(record)));
+  }
+
+  /**
+   * @throws IllegalArgumentException when the subscription needs a group but the settings have none
+   */
+  private static Source<PartitionFeed, Control> feeds(
+      ConsumerSettings<?, ?> settings, Subscription subscription, Commits commits) {
+    boolean isAlone = settings.groupId().isEmpty();
+    if (isAlone && (commits != Commits.NONE || subscription instanceof Subscription.Topics)) {
+      throw new IllegalArgumentException(
+          "the consumer has no group id, which commits and subscriptions to topics need; set"
+              + " tidemark.consumer.group-id, or call withGroupId");
+    }
+    return Source.<PartitionFeed>queue(MAX_PARTITIONS)
+        .watchTermination((queue, done) -> start(settings, subscription, commits, queue, done));
+  }
+
+  private static Control start(
+      ConsumerSettings<?, ?> settings,
+      Subscription subscription,
+      Commits commits,
+      BoundedSourceQueue<PartitionFeed> queue,
+      CompletionStage<Done> streamEnd) {
+    CompletableFuture<Done> ended = new CompletableFuture<>();
+    CompletionStage<ActorRef<ConsumerActor.Command>> actor =
+        settings
+            .client()
+            .spawn(
+                ConsumerActor.create(
+                    new ConsumerActor.Setup(
+                        settings,
+                        subscription,
+                        commits,
+                        queue,
+                        new FetchMemory(settings.bufferMemory()),
+                        ended)));
+    actor.whenComplete(
+        (ref, failure) -> {
+          if (failure != null) {
+            queue.fail(failure);
+            ended.complete(Done.getInstance());
+          }
+        });
+    streamEnd.whenComplete(
+        (done, failure) ->
+            actor.thenAccept(ref -> ref.tell(new ConsumerActor.StreamEnded(failure))));
+    return new RunningConsumer(actor, ended);
+  }
+
+  private record RunningConsumer(
+      CompletionStage<ActorRef<ConsumerActor.Command>> actor, CompletableFuture<Done> ended)
+      implements Control {
+
+    @Override
+    public CompletionStage<Done> stop() {
+      CompletableFuture<Done> stopped = new CompletableFuture<>();
+      ended.thenAccept(stopped::complete);
+      actor.thenAccept(ref -> ref.tell(new ConsumerActor.Stop(stopped)));
+      return stopped;
+    }
+
+    @Override
+    public CompletionStage<Done> shutdown() {
+      actor.thenAccept(ref -> ref.tell(new ConsumerActor.Shutdown()));
+      return ended.copy();
+    }
+
+    @Override
+    public CompletionStage<Done> isShutdown() {
+      return ended.copy();
+    }
+  }
+}

@@ -1,0 +1,460 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import akka.stream.AbruptStageTerminationException;
+import akka.stream.BoundedSourceQueue;
+import akka.stream.QueueOfferResult;
+import io.tidemark.client.core.GroupMember;
+import io.tidemark.client.core.MemberEffect;
+import io.tidemark.client.core.MemberSettings;
+import io.tidemark.client.internal.FetchMemory;
+import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.GroupResponse.AssignedPartition;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.wire.BrokerMessage.AskGroup;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** The actor of a consumer, which serves its stream and runs {@link GroupMember}. */
+final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
+
+  sealed interface Command {}
+
+  record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
+
+  enum Commits {
+    NONE,
+    BY_APPLICATION,
+    BY_TRANSACTIONS
+  }
+
+  /**
+   * @param failure null when the transaction has committed the offsets
+   */
+  record TransactionEnded(List<CommittedOffset> offsets, Throwable failure) implements Command {}
+
+  /** Emit no further records; emitted ones can still be committed. */
+  record Stop(CompletableFuture<Done> done) implements Command {}
+
+  /** Stop, return all partitions to the group, and end. */
+  record Shutdown() implements Command {}
+
+  /**
+   * The stream has ended.
+   *
+   * @param failure null when the stream has completed normally
+   */
+  record StreamEnded(Throwable failure) implements Command {}
+
+  private record FeedEnded(PartitionId partition, PartitionFeed feed) implements Command {}
+
+  private record Described(TopicDescribed topic) implements Command {}
+
+  private record Answered(GroupAnswered answer) implements Command {}
+
+  private record Tick() implements Command {}
+
+  /**
+   * @param commits who commits offsets
+   * @param feeds receives the partitions to read
+   * @param memory shared by all partitions
+   * @param ended completes when the actor stops
+   */
+  record Setup(
+      ConsumerSettings<?, ?> settings,
+      Subscription subscription,
+      Commits commits,
+      BoundedSourceQueue<PartitionFeed> feeds,
+      FetchMemory memory,
+      CompletableFuture<Done> ended) {}
+
+  private static final Duration TICK = Duration.ofMillis(50);
+
+  /** A failure reaches the stream's committer and its source in any order. */
+  private static final Duration LAST_COMMIT_DELAY = Duration.ofMillis(200);
+
+  private final Setup setup;
+  private final GroupMember member;
+  private final TopicSearch search;
+  private final String groupId;
+
+  /** Whether the consumer needs a group coordinator. */
+  private final boolean isGroupUsed;
+
+  private final ActorRef<TopicDescribed> descriptions;
+  private final ActorRef<GroupAnswered> answers;
+
+  /** The last feed of each partition that the group assigned. */
+  private final Map<PartitionId, PartitionFeed> reading = new HashMap<>();
+
+  /** Feeds of the partitions that the subscription itself selects. */
+  private final List<PartitionFeed> chosen = new ArrayList<>();
+
+  private final Map<Long, CompletableFuture<Done>> commits = new HashMap<>();
+  private final long origin = System.nanoTime();
+  private Map<Integer, String> brokers = Map.of();
+  private ConsumerHandle handle;
+  private long nextToken;
+
+  /** Set by a stop or a shutdown, and when the consumer begins to leave its group. */
+  private boolean stopping;
+
+  private boolean awaitsCommits;
+  private boolean over;
+
+  /** When the stream of a committing application failed; −1 while it has not. */
+  private long failedAt = -1;
+
+  private boolean leavesAfterLastCommit;
+
+  private ConsumerActor(
+      ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(ConsumerActor.class);
+    this.setup = setup;
+    ConsumerSettings<?, ?> settings = setup.settings();
+    this.groupId = settings.groupId();
+    this.awaitsCommits = setup.commits() != Commits.NONE;
+    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
+    this.answers = context.messageAdapter(GroupAnswered.class, Answered::new);
+    List<String> topics =
+        setup.subscription() instanceof Subscription.Topics wanted
+            ? List.copyOf(wanted.topics())
+            : List.of();
+    this.search = new TopicSearch(topics);
+    MemberSettings own =
+        new MemberSettings(
+            groupId,
+            topics.isEmpty() ? "" : UUID.randomUUID().toString(),
+            topics,
+            settings.heartbeatIntervalMs(),
+            settings.sessionTimeoutMs(),
+            settings.drainTimeoutMs(),
+            settings.commitTimeoutMs());
+    this.member =
+        setup.commits() == Commits.BY_TRANSACTIONS
+            ? GroupMember.transactional(own)
+            : new GroupMember(own);
+    if (setup.subscription() instanceof Subscription.Assignment assignment) {
+      assignment
+          .partitions()
+          .forEach((partition, start) -> chosen.add(feed(partition, null, start)));
+    }
+    this.isGroupUsed = setup.commits() != Commits.NONE || !topics.isEmpty();
+    if (isGroupUsed) {
+      timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK);
+    }
+  }
+
+  static Behavior<Command> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new ConsumerActor(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Commit.class, this::onCommit)
+        .onMessage(Answered.class, this::onAnswered)
+        .onMessage(TransactionEnded.class, this::onTransactionEnded)
+        .onMessage(Tick.class, this::onTick)
+        .onMessage(Described.class, this::onDescribed)
+        .onMessage(FeedEnded.class, this::onFeedEnded)
+        .onMessage(Stop.class, this::onStop)
+        .onMessage(Shutdown.class, this::onShutdown)
+        .onMessage(StreamEnded.class, this::onStreamEnded)
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<Command> onCommit(Commit commit) {
+    long token = nextToken++;
+    commits.put(token, commit.result());
+    return perform(member.commit(token, commit.offsets(), now()));
+  }
+
+  private Behavior<Command> onTransactionEnded(TransactionEnded ended) {
+    if (ended.failure() != null) {
+      failStream(ended.failure());
+      return this;
+    }
+    return perform(member.committedByTransaction(ended.offsets(), now()));
+  }
+
+  private Behavior<Command> onAnswered(Answered answered) {
+    GroupAnswered answer = answered.answer();
+    return perform(member.answered(answer.requestId(), answer.response(), now()));
+  }
+
+  private Behavior<Command> onTick(Tick tick) {
+    search.due(now()).forEach(this::ask);
+    search
+        .complaints(now())
+        .forEach(
+            it ->
+                getContext()
+                    .getLog()
+                    .warn("consumer group '{}' is waiting: {}; it keeps trying", groupId, it));
+    search
+        .givenUp(now())
+        .ifPresent(
+            topic ->
+                failStream(
+                    new TopicFailure(
+                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC)));
+    Behavior<Command> next = perform(member.timePassed(now()));
+    return leavesAfterLastCommit ? leave() : next;
+  }
+
+  private void ask(String topic) {
+    setup.settings().client().nodes().describe(topic, descriptions);
+  }
+
+  private Behavior<Command> onDescribed(Described described) {
+    TopicDescribed topic = described.topic();
+    if (topic.error() != ErrorCode.NONE) {
+      failStream(new TopicFailure(topic.error(), topic.topic(), TopicFailure.NOT_AUTHORIZED));
+      return this;
+    }
+    search.described(topic.topic(), topic.topicId() != null, now());
+    if (!TopicName.GROUPS.equals(topic.topic())) {
+      return this;
+    }
+    if (topic.partitions().isEmpty()) {
+      return this;
+    }
+    brokers = topic.brokers();
+    PartitionState state =
+        topic.partitions().get(GroupRequests.partitionOf(groupId, topic.partitions().size()));
+    return perform(member.coordinatorFound(state.leader(), state.leaderEpoch(), now()));
+  }
+
+  private Behavior<Command> onFeedEnded(FeedEnded ended) {
+    if (reading.get(ended.partition()) != ended.feed()) {
+      return this;
+    }
+    CommittedOffset awaited = awaitsCommits ? ended.feed().end() : null;
+    return perform(member.stopped(ended.partition(), awaited, now()));
+  }
+
+  private Behavior<Command> onStop(Stop stop) {
+    stopping = true;
+    completeStream();
+    stopFeeds();
+    stop.done().complete(Done.getInstance());
+    return this;
+  }
+
+  private Behavior<Command> onShutdown(Shutdown shutdown) {
+    onStop(new Stop(new CompletableFuture<>()));
+    return leave();
+  }
+
+  /**
+   * Ends the consumer, unless it was told to stop. In that case, a later command says when all
+   * offsets are committed.
+   */
+  private Behavior<Command> onStreamEnded(StreamEnded ended) {
+    awaitsCommits &= ended.failure() == null;
+    boolean systemEnds =
+        CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
+            && (ended.failure() instanceof AbruptStageTerminationException
+                // The shutdown closes producers, which fails the streams that use them.
+                || ended.failure() instanceof TransactionFailure
+                || ended.failure() instanceof ProducerFailure);
+    if (ended.failure() != null && !systemEnds) {
+      getContext()
+          .getLog()
+          .error(
+              "Consumer of {}{} stopped because its stream failed: {}. {}",
+              setup.subscription().text(),
+              isGroupUsed ? " in group " + setup.settings().groupId() : "",
+              ended.failure().toString(),
+              ended.failure() instanceof SerializationFailure
+                  ? "To get past such records, set tidemark.consumer.bad-records"
+                  : "It starts again only if it runs within Consumer.restartOnFailures");
+    }
+    if (ended.failure() != null && !systemEnds && setup.commits() == Commits.BY_APPLICATION) {
+      failedAt = now();
+    }
+    return stopping ? this : leave();
+  }
+
+  /** A {@link Committer} commits its open batch when its stream fails. */
+  private boolean awaitsLastCommit() {
+    long limit =
+        commits.isEmpty() ? LAST_COMMIT_DELAY.toMillis() : setup.settings().drainTimeoutMs();
+    return failedAt >= 0 && now() - failedAt < Duration.ofMillis(limit).toNanos();
+  }
+
+  private Behavior<Command> leave() {
+    stopping = true;
+    leavesAfterLastCommit = !over && awaitsLastCommit();
+    if (leavesAfterLastCommit) {
+      return this;
+    }
+    if (!isGroupUsed) {
+      return Behaviors.stopped();
+    }
+    for (PartitionFeed feed : chosen) {
+      PartitionId id = feed.id();
+      if (id != null) {
+        reading.put(id, feed);
+        member.hold(id);
+      }
+    }
+    return perform(member.leave(now()));
+  }
+
+  private Behavior<Command> perform(List<MemberEffect> effects) {
+    effects.forEach(this::perform);
+    return over ? Behaviors.stopped() : this;
+  }
+
+  private void perform(MemberEffect effect) {
+    if (effect instanceof MemberEffect.FindCoordinator) {
+      ask(TopicName.GROUPS);
+    } else if (effect instanceof MemberEffect.Send send) {
+      String address = brokers.get(send.broker());
+      if (address != null) {
+        setup
+            .settings()
+            .client()
+            .nodes()
+            .tell(address, new AskGroup(send.requestId(), send.request(), answers));
+      }
+    } else if (effect instanceof MemberEffect.Start start) {
+      start(start.partition());
+    } else if (effect instanceof MemberEffect.Revoke revoke) {
+      tell(new ConsumerEvent.Revoked(end(revoke.partition())));
+    } else if (effect instanceof MemberEffect.Lost lost) {
+      tell(new ConsumerEvent.Lost(end(lost.partition())));
+    } else if (effect instanceof MemberEffect.Committed committed) {
+      commits.remove(committed.token()).complete(Done.getInstance());
+    } else if (effect instanceof MemberEffect.CommitFailed failed) {
+      commits
+          .remove(failed.token())
+          .completeExceptionally(new GroupFailure(failed.error(), groupId, failed.reason()));
+    } else if (effect instanceof MemberEffect.Refused refused) {
+      failStream(new GroupFailure(refused.error(), groupId, refused.reason()));
+    } else if (effect instanceof MemberEffect.Left) {
+      over = true;
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void tell(ConsumerEvent event) {
+    setup.settings().listener().accept(event);
+  }
+
+  private void start(AssignedPartition assigned) {
+    TopicPartition partition =
+        new TopicPartition(assigned.topic(), assigned.partition().partition());
+    Start start =
+        assigned.offset() < 0
+            ? new Start.Uncommitted()
+            : new Start.At(assigned.offset(), assigned.leaderEpoch());
+    // Must happen before the partition's first record.
+    tell(new ConsumerEvent.Assigned(partition));
+    reading.put(assigned.partition(), feed(partition, assigned.partition().topicId(), start));
+  }
+
+  private PartitionFeed feed(TopicPartition partition, UUID topicId, Start start) {
+    if (handle == null) {
+      handle =
+          new ConsumerHandle(
+              getContext().getSelf(),
+              setup.ended(),
+              setup.settings(),
+              new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
+    }
+    PartitionFeed feed = new PartitionFeed(partition, topicId, start, setup, handle);
+    if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
+      failStream(
+          new GroupFailure(
+              ErrorCode.GROUP_MAX_SIZE_REACHED,
+              groupId,
+              "the stream does not accept the partitions that are assigned to it; run every partition source"));
+    }
+    return feed;
+  }
+
+  private TopicPartition end(PartitionId partition) {
+    PartitionFeed feed = reading.get(partition);
+    feed.stop();
+    getContext().getSelf().tell(new FeedEnded(partition, feed));
+    return feed.partition();
+  }
+
+  private void completeStream() {
+    try {
+      setup.feeds().complete();
+    } catch (IllegalStateException e) {
+      getContext().getLog().debug("The consumer's stream has already ended");
+    }
+  }
+
+  private void failStream(Throwable failure) {
+    try {
+      setup.feeds().fail(failure);
+    } catch (IllegalStateException e) {
+      // StreamEnded follows, and makes the consumer leave its group.
+      getContext().getLog().debug("The consumer's stream ended before this failure", failure);
+    }
+  }
+
+  private void stopFeeds() {
+    reading.values().forEach(PartitionFeed::stop);
+    chosen.forEach(PartitionFeed::stop);
+  }
+
+  /** Fails the stream if the consumer has failed, so that it does not look complete. */
+  private Behavior<Command> onPostStop(PostStop signal) {
+    stopFeeds();
+    if (stopping) {
+      completeStream();
+    } else {
+      failStream(
+          new GroupFailure(
+              ErrorCode.REQUEST_TIMED_OUT,
+              groupId,
+              "the consumer has failed; see its log for the reason"));
+    }
+    GroupFailure ended =
+        new GroupFailure(
+            ErrorCode.REQUEST_TIMED_OUT,
+            groupId,
+            "the consumer ended before the offset was committed");
+    commits.values().forEach(result -> result.completeExceptionally(ended));
+    setup.ended().complete(Done.getInstance());
+    return this;
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+}

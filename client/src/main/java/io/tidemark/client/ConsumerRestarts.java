@@ -1,0 +1,137 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.event.Logging;
+import akka.stream.KillSwitches;
+import akka.stream.RestartSettings;
+import akka.stream.SharedKillSwitch;
+import akka.stream.javadsl.RestartSource;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.Consumer.Control;
+import io.tidemark.client.internal.Asking;
+import io.tidemark.serialization.SerializationFailure;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Controls a consumer that is restarted after failures. Thread-safe.
+ *
+ * <p>Invariant: the stream always completes after a stop. Normally the consumer completes it by
+ * draining. During a back-off, or if the drain fails, the kill switch completes it.
+ */
+final class ConsumerRestarts {
+  private static final Logger LOG = LoggerFactory.getLogger(Consumer.class);
+
+  private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
+  private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
+
+  /**
+   * The latest consumer; null before the first. After a failure it may still be leaving its group.
+   */
+  private Control current;
+
+  private boolean isRunning;
+  private boolean isStopped;
+
+  private ConsumerRestarts() {}
+
+  static <T> Source<T, Control> source(
+      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+    return Source.<T, ConsumerRestarts>fromMaterializer(
+            (materializer, attributes) -> new ConsumerRestarts().restart(settings, consumer))
+        .mapMaterializedValue(RestartsControl::new);
+  }
+
+  private <T> Source<T, ConsumerRestarts> restart(
+      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+    return RestartSource.onFailuresWithBackoff(
+            withoutWarning(settings), () -> consumer.get().watchTermination(this::started))
+        .via(kill.flow())
+        .watchTermination(
+            (notUsed, end) -> {
+              end.whenComplete((done, failure) -> streamEnded.complete(Done.getInstance()));
+              return this;
+            });
+  }
+
+  /** Akka's warning has a long stack trace, even for a bad record. {@link #warn} replaces it. */
+  private static RestartSettings withoutWarning(RestartSettings settings) {
+    RestartSettings.LogSettings log = settings.logSettings();
+    return log.logLevel() == Logging.WarningLevel()
+        ? settings.withLogSettings(log.withLogLevel(Logging.DebugLevel()))
+        : settings;
+  }
+
+  private static void warn(Throwable thrown) {
+    Throwable failure = Asking.cause(thrown);
+    if (failure instanceof SerializationFailure bad) {
+      LOG.warn(
+          "Within restartOnFailures, a consumer has failed at a bad record of topic {}",
+          bad.topic());
+    } else {
+      LOG.warn("Within restartOnFailures, a consumer has failed", failure);
+    }
+  }
+
+  private synchronized NotUsed started(Control consumer, CompletionStage<Done> end) {
+    current = consumer;
+    isRunning = true;
+    end.whenComplete(
+        (done, failure) -> {
+          if (failure != null) {
+            warn(failure);
+            failed(consumer);
+          }
+        });
+    return NotUsed.getInstance();
+  }
+
+  private synchronized void failed(Control consumer) {
+    // A consumer that was stopped does not leave its group by itself.
+    consumer.shutdown();
+    if (current == consumer) {
+      isRunning = false;
+      if (isStopped) {
+        kill.shutdown();
+      }
+    }
+  }
+
+  private synchronized CompletionStage<Done> end(Function<Control, CompletionStage<Done>> how) {
+    isStopped = true;
+    if (!isRunning) {
+      kill.shutdown();
+    }
+    return askCurrent(how);
+  }
+
+  private synchronized CompletionStage<Done> askCurrent(
+      Function<Control, CompletionStage<Done>> question) {
+    return current == null
+        ? CompletableFuture.completedFuture(Done.getInstance())
+        : question.apply(current);
+  }
+
+  private record RestartsControl(CompletionStage<ConsumerRestarts> restarts) implements Control {
+    @Override
+    public CompletionStage<Done> stop() {
+      return restarts.thenCompose(it -> it.end(Control::stop));
+    }
+
+    @Override
+    public CompletionStage<Done> shutdown() {
+      return restarts.thenCompose(it -> it.end(Control::shutdown));
+    }
+
+    @Override
+    public CompletionStage<Done> isShutdown() {
+      return restarts.thenCompose(
+          it -> it.streamEnded.thenCompose(done -> it.askCurrent(Control::isShutdown)));
+    }
+  }
+}

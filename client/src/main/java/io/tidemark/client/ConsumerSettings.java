@@ -1,0 +1,335 @@
+package io.tidemark.client;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.settings.SettingsReader;
+import io.tidemark.wire.WireSerializer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * Settings for consumers. They come from {@code tidemark.consumer} in the actor system's
+ * configuration, and the {@code with} methods override them. Each method throws an {@link
+ * IllegalArgumentException} with the setting, its value and the allowed values, or a {@link
+ * NullPointerException} with the setting's name if the value is null.
+ */
+public final class ConsumerSettings<K, V> {
+  /** Path of the settings in an actor system's configuration. */
+  public static final String CONFIG_PATH = "tidemark.consumer";
+
+  private static final String PATH = CONFIG_PATH + ".";
+
+  /** Where reading continues when the next offset is missing in the log. */
+  public enum OffsetReset {
+    EARLIEST,
+    LATEST,
+    /** The stream fails. */
+    FAIL
+  }
+
+  /** How to handle a record whose key or value cannot be deserialized. */
+  public enum BadRecords {
+    /** Fail the stream, unless its supervision strategy resumes. */
+    STOP,
+    /** Log the record and skip it. */
+    SKIP,
+    /** Write the record unchanged to the dead-letter topic, then skip it. */
+    DEAD_LETTER
+  }
+
+  private final TidemarkClient client;
+  private final Deserializer<K> keys;
+  private final Deserializer<V> values;
+  private final Config config;
+  private final Consumer<ConsumerEvent> listener;
+  private final String groupId;
+  private final String rack;
+  private final IsolationLevel isolation;
+  private final OffsetReset offsetReset;
+  private final BadRecords badRecords;
+  private final String deadLetterTopic;
+  private final int fetchMaxBytes;
+  private final int prefetch;
+  private final long bufferMemory;
+  private final int heartbeatIntervalMs;
+  private final int sessionTimeoutMs;
+  private final int drainTimeoutMs;
+  private final int commitTimeoutMs;
+
+  private ConsumerSettings(
+      TidemarkClient client,
+      Deserializer<K> keys,
+      Deserializer<V> values,
+      Config config,
+      Consumer<ConsumerEvent> listener) {
+    this.client = client;
+    this.keys = keys;
+    this.values = values;
+    this.config = config;
+    this.listener = listener;
+    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
+    this.groupId = read.text(PATH + "group-id");
+    this.rack = read.text(PATH + "rack");
+    this.isolation =
+        IsolationLevel.valueOf(
+            read.oneOf(PATH + "isolation-level", List.of("read_uncommitted", "read_committed"))
+                .toUpperCase(Locale.ROOT));
+    this.offsetReset =
+        OffsetReset.valueOf(
+            read.oneOf(PATH + "offset-reset", List.of("earliest", "latest", "fail"))
+                .toUpperCase(Locale.ROOT));
+    this.badRecords =
+        BadRecords.valueOf(
+            read.oneOf(PATH + "bad-records", List.of("stop", "skip", "dead-letter"))
+                .toUpperCase(Locale.ROOT)
+                .replace('-', '_'));
+    this.deadLetterTopic = read.text(PATH + "dead-letter-topic");
+    if (badRecords == BadRecords.DEAD_LETTER && deadLetterTopic.isEmpty()) {
+      throw new IllegalArgumentException(
+          PATH + "dead-letter-topic is empty, but bad-records = dead-letter needs a topic");
+    }
+    this.fetchMaxBytes = (int) read.bytes(PATH + "fetch-max-bytes", 1 << 10, 1 << 30);
+    this.prefetch = read.number(PATH + "prefetch", 1, 1_000);
+    this.bufferMemory = read.bytes(PATH + "buffer-memory", 1 << 20, 1L << 40);
+    this.sessionTimeoutMs =
+        (int)
+            read.millis(
+                PATH + "session-timeout",
+                Duration.ofMillis(GroupRequests.MIN_SESSION_TIMEOUT_MS),
+                Duration.ofMillis(GroupRequests.MAX_SESSION_TIMEOUT_MS));
+    this.heartbeatIntervalMs =
+        (int)
+            read.millis(
+                PATH + "heartbeat-interval",
+                Duration.ofMillis(50),
+                Duration.ofMillis(sessionTimeoutMs / 2));
+    this.drainTimeoutMs =
+        (int) read.millis(PATH + "drain-timeout", Duration.ZERO, Duration.ofHours(1));
+    this.commitTimeoutMs =
+        (int) read.millis(PATH + "commit-timeout", Duration.ofSeconds(1), Duration.ofHours(1));
+  }
+
+  /**
+   * @param config the configuration of an actor system
+   * @throws IllegalArgumentException when a setting is wrong
+   */
+  static void check(Config config) {
+    new ConsumerSettings<>(null, null, null, config.getConfig(CONFIG_PATH), event -> {});
+  }
+
+  /** Reads {@code tidemark.consumer} from the configuration of the client's actor system. */
+  public static <K, V> ConsumerSettings<K, V> create(
+      TidemarkClient client, Deserializer<K> keys, Deserializer<V> values) {
+    Config config = Objects.requireNonNull(client, "client").config().getConfig(CONFIG_PATH);
+    return create(client, config, keys, values);
+  }
+
+  /**
+   * @param config must contain all settings of {@code tidemark.consumer}
+   */
+  public static <K, V> ConsumerSettings<K, V> create(
+      TidemarkClient client, Config config, Deserializer<K> keys, Deserializer<V> values) {
+    Objects.requireNonNull(config, "config");
+    Objects.requireNonNull(keys, "keys");
+    Objects.requireNonNull(values, "values");
+    return new ConsumerSettings<>(client, keys, values, config, event -> {});
+  }
+
+  private ConsumerSettings<K, V> with(String name, Object value) {
+    Objects.requireNonNull(value, name);
+    return new ConsumerSettings<>(
+        client,
+        keys,
+        values,
+        config.withValue(name, ConfigValueFactory.fromAnyRef(value)),
+        listener);
+  }
+
+  private ConsumerSettings<K, V> with(String name, Duration value) {
+    return with(name, Objects.requireNonNull(value, name).toMillis() + " ms");
+  }
+
+  /** The consumer group; empty for none. */
+  public ConsumerSettings<K, V> withGroupId(String id) {
+    return with("group-id", id);
+  }
+
+  /**
+   * Reads from an in-sync replica in this rack if there is one (KIP-392).
+   *
+   * @param newRack the value of {@code tidemark.broker.rack} on these brokers; empty to read from
+   *     the leader
+   */
+  public ConsumerSettings<K, V> withRack(String newRack) {
+    return with("rack", newRack);
+  }
+
+  /**
+   * Where a group starts that has no committed offset, and where reading continues when the log no
+   * longer has the next record. After an unclean leader election has replaced records, EARLIEST and
+   * LATEST continue at the first replaced record (KIP-320).
+   */
+  public ConsumerSettings<K, V> withOffsetReset(OffsetReset policy) {
+    return with(
+        "offset-reset",
+        Objects.requireNonNull(policy, "offset-reset").name().toLowerCase(Locale.ROOT));
+  }
+
+  /**
+   * How to handle a record whose key or value cannot be deserialized. For DEAD_LETTER, call {@link
+   * #withDeadLetterTopic} before this method or instead of it.
+   */
+  public ConsumerSettings<K, V> withBadRecords(BadRecords policy) {
+    return with(
+        "bad-records",
+        Objects.requireNonNull(policy, "bad-records")
+            .name()
+            .toLowerCase(Locale.ROOT)
+            .replace('_', '-'));
+  }
+
+  /**
+   * Writes records that cannot be deserialized unchanged to this topic. The headers {@code
+   * tidemark.topic}, {@code .partition}, {@code .offset} and {@code .failure} contain their origin
+   * and the reason. The stream continues after the record is written.
+   *
+   * @param topic must exist
+   */
+  public ConsumerSettings<K, V> withDeadLetterTopic(String topic) {
+    return with("dead-letter-topic", topic).withBadRecords(BadRecords.DEAD_LETTER);
+  }
+
+  /** Maximum size of one fetch from a partition; from 1 KiB to the maximum remoting frame size. */
+  public ConsumerSettings<K, V> withFetchMaxBytes(int bytes) {
+    return with("fetch-max-bytes", bytes);
+  }
+
+  /** Number of fetched answers per partition that may wait for the stream; 1 to 1000. */
+  public ConsumerSettings<K, V> withPrefetch(int fetches) {
+    return with("prefetch", fetches);
+  }
+
+  /**
+   * Memory for fetched records of all partitions that the stream has not consumed yet; 1 MiB to 1
+   * TiB. Counts batches in their stored size. One additional answer per partition may exceed the
+   * limit.
+   */
+  public ConsumerSettings<K, V> withBufferMemory(long bytes) {
+    return with("buffer-memory", bytes);
+  }
+
+  /** Time between two heartbeats; from 50 ms to half of the session timeout. */
+  public ConsumerSettings<K, V> withHeartbeatInterval(Duration interval) {
+    return with("heartbeat-interval", interval);
+  }
+
+  /** A member without a heartbeat for this long loses its partitions; 1 s to 5 min. */
+  public ConsumerSettings<K, V> withSessionTimeout(Duration timeout) {
+    return with("session-timeout", timeout);
+  }
+
+  /**
+   * Before a partition moves to another member, or the consumer ends, its records have this long to
+   * be committed; up to 1 h.
+   */
+  public ConsumerSettings<K, V> withDrainTimeout(Duration timeout) {
+    return with("drain-timeout", timeout);
+  }
+
+  /** How long a commit is retried; 1 s to 1 h. */
+  public ConsumerSettings<K, V> withCommitTimeout(Duration timeout) {
+    return with("commit-timeout", timeout);
+  }
+
+  /** Sets a listener for the consumer's events. Several threads call it, and it must not block. */
+  public ConsumerSettings<K, V> withListener(Consumer<ConsumerEvent> newListener) {
+    return new ConsumerSettings<>(
+        client, keys, values, config, Objects.requireNonNull(newListener, "listener"));
+  }
+
+  /** Whether the consumer sees the records of open and aborted transactions. */
+  public ConsumerSettings<K, V> withIsolationLevel(IsolationLevel level) {
+    return with(
+        "isolation-level",
+        Objects.requireNonNull(level, "isolation-level").name().toLowerCase(Locale.ROOT));
+  }
+
+  IsolationLevel isolation() {
+    return isolation;
+  }
+
+  TidemarkClient client() {
+    return client;
+  }
+
+  Deserializer<K> keys() {
+    return keys;
+  }
+
+  Deserializer<V> values() {
+    return values;
+  }
+
+  Consumer<ConsumerEvent> listener() {
+    return listener;
+  }
+
+  String groupId() {
+    return groupId;
+  }
+
+  String rack() {
+    return rack;
+  }
+
+  OffsetReset offsetReset() {
+    return offsetReset;
+  }
+
+  BadRecords badRecords() {
+    return badRecords;
+  }
+
+  String deadLetterTopic() {
+    return deadLetterTopic;
+  }
+
+  /**
+   * Returns at most the maximum frame size of remoting, because a larger answer would never arrive.
+   */
+  int fetchMaxBytes() {
+    int frame = DataChannels.largestMessage(client.config());
+    return Math.min(fetchMaxBytes, frame - WireSerializer.OVERHEAD_BYTES);
+  }
+
+  int prefetch() {
+    return prefetch;
+  }
+
+  long bufferMemory() {
+    return bufferMemory;
+  }
+
+  int heartbeatIntervalMs() {
+    return heartbeatIntervalMs;
+  }
+
+  int sessionTimeoutMs() {
+    return sessionTimeoutMs;
+  }
+
+  int drainTimeoutMs() {
+    return drainTimeoutMs;
+  }
+
+  int commitTimeoutMs() {
+    return commitTimeoutMs;
+  }
+}

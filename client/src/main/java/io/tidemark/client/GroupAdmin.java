@@ -1,0 +1,195 @@
+package io.tidemark.client;
+
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.Asking;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest.DeleteGroup;
+import io.tidemark.protocol.GroupRequest.DeleteOffsets;
+import io.tidemark.protocol.GroupRequest.DescribeGroup;
+import io.tidemark.protocol.GroupRequest.ListGroups;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.GroupDescribed;
+import io.tidemark.protocol.GroupResponse.GroupsListed;
+import io.tidemark.protocol.GroupResponse.ListedMember;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+
+/** The calls of {@link TidemarkAdmin} for groups. Coordinators know topics only by their IDs. */
+final class GroupAdmin {
+  /** Number of parallel look-ups of log ends. */
+  private static final int PARALLELISM = 16;
+
+  private final TidemarkClient client;
+  private final GroupCoordinatorClient groups;
+
+  GroupAdmin(TidemarkClient client, GroupCoordinatorClient groups) {
+    this.client = client;
+    this.groups = groups;
+  }
+
+  CompletionStage<SortedMap<String, GroupState>> list() {
+    return client
+        .describeTopic(TopicName.GROUPS)
+        .thenCompose(
+            topic -> {
+              CompletionStage<SortedMap<String, GroupState>> all =
+                  CompletableFuture.completedFuture(new TreeMap<>());
+              for (int i = 0; i < topic.partitions().size(); i++) {
+                ListGroups first = new ListGroups(i, "");
+                all = all.thenCompose(known -> list(first, known));
+              }
+              return all;
+            });
+  }
+
+  private CompletionStage<SortedMap<String, GroupState>> list(
+      ListGroups request, SortedMap<String, GroupState> known) {
+    return groups
+        .ask(request, GroupsListed.class)
+        .thenCompose(
+            page -> {
+              page.groups().forEach(it -> known.put(it.id(), it.state()));
+              return page.more()
+                  ? list(
+                      new ListGroups(
+                          request.partition(), page.groups().get(page.groups().size() - 1).id()),
+                      known)
+                  : CompletableFuture.completedFuture(known);
+            });
+  }
+
+  CompletionStage<GroupDescription> describe(String groupId) {
+    return groups
+        .committedOffsets(groupId)
+        .thenCompose(
+            offsets ->
+                client
+                    .admin()
+                    .listTopics()
+                    .thenCompose(
+                        topics -> {
+                          Map<UUID, String> names = new HashMap<>();
+                          topics.forEach((name, id) -> names.put(id, name));
+                          return progress(offsets, names)
+                              .thenCombine(
+                                  membership(groupId),
+                                  (progress, group) ->
+                                      new GroupDescription(
+                                          groupId,
+                                          progress,
+                                          group.state(),
+                                          membersOf(group, names)));
+                        }));
+  }
+
+  private CompletionStage<GroupDescribed> membership(String groupId) {
+    return groups
+        .ask(new DescribeGroup(groupId), GroupDescribed.class)
+        .exceptionallyCompose(
+            thrown ->
+                Asking.cause(thrown) instanceof GroupFailure it
+                        && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
+                    ? CompletableFuture.completedFuture(
+                        new GroupDescribed(
+                            ErrorCode.NONE, GroupState.EMPTY, "", "", List.of(), List.of()))
+                    : CompletableFuture.failedFuture(thrown));
+  }
+
+  private static Map<String, List<TopicPartition>> membersOf(
+      GroupDescribed group, Map<UUID, String> names) {
+    Map<String, List<TopicPartition>> members = new TreeMap<>();
+    group.classicMembers().forEach(it -> members.put(it.member().id(), List.of()));
+    for (ListedMember member : group.members()) {
+      members.put(
+          member.id(),
+          member.partitions().stream()
+              .filter(it -> names.containsKey(it.topicId()))
+              .map(it -> named(it, names))
+              .sorted(TopicPartition.ORDER)
+              .toList());
+    }
+    return Collections.unmodifiableMap(members);
+  }
+
+  private static TopicPartition named(PartitionId id, Map<UUID, String> names) {
+    return new TopicPartition(names.get(id.topicId()), id.partition());
+  }
+
+  private CompletionStage<SortedMap<TopicPartition, GroupDescription.Progress>> progress(
+      List<CommittedOffset> offsets, Map<UUID, String> names) {
+    SortedMap<TopicPartition, GroupDescription.Progress> all = new TreeMap<>(TopicPartition.ORDER);
+    return Source.from(offsets)
+        .filter(it -> names.containsKey(it.partition().topicId()))
+        .mapAsync(PARALLELISM, it -> progress(named(it.partition(), names), it.offset()))
+        .runForeach(it -> all.put(it.getKey(), it.getValue()), client.system())
+        .thenApply(done -> Collections.unmodifiableSortedMap(all));
+  }
+
+  private CompletionStage<Map.Entry<TopicPartition, GroupDescription.Progress>> progress(
+      TopicPartition partition, long committed) {
+    return client
+        .reader(partition.topic(), partition.partition())
+        .thenCompose(reader -> reader.latest().whenComplete((latest, failure) -> reader.close()))
+        .thenApply(
+            latest -> Map.entry(partition, new GroupDescription.Progress(committed, latest)));
+  }
+
+  CompletionStage<Void> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {
+    Map<TopicPartition, Long> wanted = Map.copyOf(offsets);
+    List<String> topics = wanted.keySet().stream().map(TopicPartition::topic).distinct().toList();
+    return Source.from(topics)
+        .mapAsync(PARALLELISM, client::describeTopic)
+        .runWith(Sink.seq(), client.system())
+        .thenCompose(
+            described -> {
+              Map<String, TopicDescription> byName = new HashMap<>();
+              described.forEach(topic -> byName.put(topic.topic(), topic));
+              List<CommittedOffset> commits = new ArrayList<>();
+              wanted.forEach(
+                  (partition, offset) ->
+                      commits.add(new CommittedOffset(idOf(partition, byName), offset, -1)));
+              return groups.commit(groupId, commits);
+            });
+  }
+
+  private static PartitionId idOf(TopicPartition partition, Map<String, TopicDescription> topics) {
+    TopicDescription topic = topics.get(partition.topic());
+    int partitions = topic.partitions().size();
+    if (partition.partition() < 0 || partition.partition() >= partitions) {
+      throw new TopicFailure(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          partition.topic(),
+          "partition %d does not exist; the topic has only %d"
+              .formatted(partition.partition(), partitions));
+    }
+    return new PartitionId(topic.topicId(), partition.partition());
+  }
+
+  CompletionStage<Void> delete(String groupId) {
+    return groups.ask(new DeleteGroup(groupId), GroupResponse.Done.class).thenApply(done -> null);
+  }
+
+  CompletionStage<Void> deleteOffsets(String groupId, TopicDescription topic) {
+    List<PartitionId> all =
+        IntStream.range(0, topic.partitions().size())
+            .mapToObj(i -> new PartitionId(topic.topicId(), i))
+            .toList();
+    return groups
+        .ask(new DeleteOffsets(groupId, all), GroupResponse.Done.class)
+        .thenApply(done -> null);
+  }
+}

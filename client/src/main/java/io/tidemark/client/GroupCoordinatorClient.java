@@ -1,0 +1,99 @@
+package io.tidemark.client;
+
+import io.tidemark.client.internal.Asking;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupRequest.FetchOffsets;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Finds the coordinator of a consumer group, and sends requests to it. */
+final class GroupCoordinatorClient {
+  private static final Duration ANSWER = Duration.ofSeconds(3);
+
+  private final ClusterNodes nodes;
+  private final Asking asking;
+
+  GroupCoordinatorClient(ClusterNodes nodes, Asking asking) {
+    this.nodes = nodes;
+    this.asking = asking;
+  }
+
+  /** Fails with {@link GroupFailure}. */
+  CompletionStage<List<CommittedOffset>> committedOffsets(String groupId) {
+    return ask(new FetchOffsets(groupId), OffsetsFetched.class).thenApply(OffsetsFetched::offsets);
+  }
+
+  /** Commits like a consumer that is not a member of the group. Fails with {@link GroupFailure}. */
+  CompletionStage<Void> commit(String groupId, List<CommittedOffset> offsets) {
+    return ask(new CommitOffsets(groupId, "", 0, 0, 0, offsets), GroupResponse.Done.class)
+        .thenApply(done -> null);
+  }
+
+  /** Fails with {@link GroupFailure}. */
+  <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
+    return Asking.orFail(
+            asking.untilFinal(
+                patience -> askCoordinator(request, patience),
+                response -> !response.error().isRetriable()),
+            silence -> new GroupFailure(silence.error(), request.groupId(), silence.getMessage()))
+        .thenCompose(
+            response -> {
+              if (answer.isInstance(response)) {
+                return CompletableFuture.completedFuture(answer.cast(response));
+              }
+              String reason =
+                  response instanceof GroupResponse.Failed failed
+                      ? failed.message()
+                      : "unexpected answer " + response;
+              return CompletableFuture.failedFuture(
+                  new GroupFailure(response.error(), request.groupId(), reason));
+            });
+  }
+
+  /**
+   * @param patience time limit: half for finding the coordinator, half for its answer
+   */
+  private CompletionStage<GroupResponse> askCoordinator(GroupRequest request, Duration patience) {
+    Duration each = Asking.least(ANSWER, patience.dividedBy(2));
+    return nodes
+        .askAny(TopicDescribed.class, replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo), each)
+        .thenCompose(
+            topic -> {
+              List<PartitionState> partitions = topic.partitions();
+              int leader =
+                  partitions.isEmpty()
+                      ? PartitionState.NO_LEADER
+                      : partitions
+                          .get(GroupRequests.partitionFor(request, partitions.size()))
+                          .leader();
+              String address = topic.brokers().get(leader);
+              return address == null
+                  ? CompletableFuture.completedFuture(
+                      new GroupResponse.Failed(
+                          ErrorCode.LEADER_NOT_AVAILABLE,
+                          "the group has no coordinator at the moment; try again"))
+                  : nodes
+                      .ask(
+                          address,
+                          GroupAnswered.class,
+                          replyTo -> new BrokerMessage.AskGroup(0, request, replyTo),
+                          each)
+                      .thenApply(GroupAnswered::response);
+            });
+  }
+}

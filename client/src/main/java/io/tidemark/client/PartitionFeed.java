@@ -1,0 +1,272 @@
+package io.tidemark.client;
+
+import akka.NotUsed;
+import akka.japi.Pair;
+import akka.stream.KillSwitches;
+import akka.stream.OverflowStrategy;
+import akka.stream.SharedKillSwitch;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.PartitionReader.Place;
+import io.tidemark.client.internal.FetchMemory;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.PartitionId;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The records of one partition while a consumer reads it. They arrive fetch by fetch, and {@link
+ * HandOver} emits them one by one.
+ *
+ * <p>One stream uses it. Its consumer stops it, and reads {@link #end} and {@link #id}. Invariant:
+ * after {@link #stop}, no record is emitted, and {@link #end} is the position after the last one.
+ */
+final class PartitionFeed {
+  private static final Place NOTHING = new Place(-1, -1);
+  private static final Place STOPPED = new Place(-2, -1);
+
+  /**
+   * The records of one fetch.
+   *
+   * @param lastOffset the last fetched offset, which may be that of a marker or an aborted record
+   * @param share accounts for the records' memory
+   */
+  record Fetched(
+      PartitionFeed feed, FetchedRecords records, long lastOffset, FetchMemory.Share share) {}
+
+  private final TopicPartition partition;
+  private final Start start;
+  private final TidemarkClient client;
+  private final ConsumerSettings<?, ?> settings;
+  private final ConsumerHandle consumer;
+
+  /**
+   * A group replaces the feeds of a deleted topic. Nobody replaces one that was assigned by hand.
+   */
+  private final boolean commitsAlone;
+
+  private final int fetchMaxBytes;
+  private final FetchMemory memory;
+  private final SharedKillSwitch kill;
+
+  /** The partition with its topic's ID; null until the ID is known. */
+  private volatile PartitionId id;
+
+  /** The position after the last emitted record, or {@link #STOPPED}. */
+  private final AtomicReference<Place> emitted = new AtomicReference<>(NOTHING);
+
+  private volatile Place end = NOTHING;
+
+  /**
+   * @param topicId null when the group did not provide it
+   */
+  PartitionFeed(
+      TopicPartition partition,
+      UUID topicId,
+      Start start,
+      ConsumerActor.Setup setup,
+      ConsumerHandle consumer) {
+    this.partition = partition;
+    this.id = topicId == null ? null : new PartitionId(topicId, partition.partition());
+    this.start = start;
+    this.settings = setup.settings();
+    this.client = settings.client();
+    this.fetchMaxBytes = settings.fetchMaxBytes();
+    this.memory = setup.memory();
+    this.consumer = consumer;
+    this.commitsAlone =
+        setup.subscription() instanceof Subscription.Assignment
+            && setup.commits() != ConsumerActor.Commits.NONE;
+    this.kill = KillSwitches.shared(partition.toString());
+  }
+
+  TopicPartition partition() {
+    return partition;
+  }
+
+  PartitionId id() {
+    return id;
+  }
+
+  /**
+   * The position after the last emitted record; null when there was none. Call this only after a
+   * stop.
+   */
+  CommittedOffset end() {
+    Place last = end;
+    return last == NOTHING ? null : new CommittedOffset(id, last.offset(), last.lastEpoch());
+  }
+
+  /** Stops the feed: it emits no further records. */
+  void stop() {
+    Place last = emitted.getAndSet(STOPPED);
+    if (last != STOPPED) {
+      end = last;
+    }
+    kill.shutdown();
+  }
+
+  boolean isStopped() {
+    return emitted.get() == STOPPED;
+  }
+
+  /**
+   * Must be called directly before a record is emitted.
+   *
+   * @return false when the record must not be emitted, because another consumer may already have
+   *     the partition
+   */
+  boolean mayEmit(ConsumerRecord<?, ?> record) {
+    Place before = emitted.get();
+    return before != STOPPED
+        && emitted.compareAndSet(before, new Place(record.nextOffset(), record.leaderEpoch()));
+  }
+
+  CommittableOffset committable(ConsumerRecord<?, ?> record) {
+    return new CommittableOffset(
+        partition,
+        record.offset(),
+        new CommittedOffset(id, record.nextOffset(), record.leaderEpoch()),
+        consumer);
+  }
+
+  Source<Fetched, NotUsed> source() {
+    return Source.lazySource(this::open).via(kill.flow()).mapMaterializedValue(used -> notUsed());
+  }
+
+  private static NotUsed notUsed() {
+    return NotUsed.getInstance();
+  }
+
+  private Source<Fetched, NotUsed> open() {
+    if (isStopped()) {
+      return Source.empty();
+    }
+    return Source.completionStageSource(
+            client.patientReader(partition, settings).thenApply(this::fetches))
+        .mapMaterializedValue(used -> notUsed());
+  }
+
+  private Source<Fetched, NotUsed> fetches(PartitionReader reader) {
+    FetchMemory.Share share = memory.open();
+    return Source.completionStage(begin(reader))
+        .flatMapConcat(
+            place ->
+                Source.unfoldAsync(
+                    place, from -> next(reader, from, share).thenApply(Optional::of)))
+        .filter(Optional::isPresent)
+        .map(Optional::get)
+        .buffer(settings.prefetch(), OverflowStrategy.backpressure())
+        .watchTermination(
+            (used, done) -> {
+              done.whenComplete(
+                  (ok, failure) -> {
+                    share.close();
+                    reader.close();
+                  });
+              return notUsed();
+            });
+  }
+
+  private CompletionStage<Place> begin(PartitionReader reader) {
+    if (start instanceof Start.At at) {
+      return CompletableFuture.completedFuture(new Place(at.offset(), at.lastEpoch()));
+    }
+    CompletionStage<Long> offset;
+    if (start instanceof Start.Since since) {
+      offset =
+          reader
+              .firstSince(since.time())
+              .thenCompose(
+                  found ->
+                      found.isPresent()
+                          ? CompletableFuture.completedFuture(found.getAsLong())
+                          : reader.latest());
+    } else if (start instanceof Start.Earliest) {
+      offset = reader.earliest();
+    } else if (start instanceof Start.Latest) {
+      offset = reader.latest();
+    } else {
+      offset = byPolicy(reader, new NoOffsetCommitted(partition));
+    }
+    return offset.thenApply(found -> new Place(found, -1));
+  }
+
+  private CompletionStage<Long> byPolicy(PartitionReader reader, RuntimeException otherwise) {
+    return switch (settings.offsetReset()) {
+      case EARLIEST -> reader.earliest();
+      case LATEST -> reader.latest();
+      case FAIL -> CompletableFuture.failedFuture(otherwise);
+    };
+  }
+
+  private CompletionStage<Pair<Place, Optional<Fetched>>> next(
+      PartitionReader reader, Place from, FetchMemory.Share share) {
+    return share
+        .mayFetch()
+        .thenCompose(
+            now ->
+                reader.fetch(
+                    from.offset(),
+                    from.lastEpoch(),
+                    share.fetchBytes(fetchMaxBytes, settings.prefetch() + 1)))
+        .handle(
+            (served, failure) -> {
+              if (failure != null) {
+                return elsewhere(reader, from, failure)
+                    .thenApply(place -> Pair.create(place, Optional.<Fetched>empty()));
+              }
+              if (id == null) {
+                id = new PartitionId(served.topicId(), partition.partition());
+              } else if (commitsAlone && !id.topicId().equals(served.topicId())) {
+                throw new ReadFailure(
+                    ErrorCode.UNKNOWN_TOPIC_ID,
+                    partition.topic(),
+                    partition.partition(),
+                    "the topic was deleted and created again; restart the consumer");
+              }
+              return CompletableFuture.completedFuture(accept(served.response(), from, share));
+            })
+        .thenCompose(result -> result);
+  }
+
+  private Pair<Place, Optional<Fetched>> accept(
+      FetchResponse response, Place from, FetchMemory.Share share) {
+    Place next = from.behind(response);
+    if (next.offset() <= from.offset()) {
+      return Pair.create(next, Optional.empty());
+    }
+    var records =
+        new FetchedRecords(
+            partition.topic(), partition.partition(), response, from.offset(), next.offset());
+    share.fetched(next.offset() - 1, response.records().remaining());
+    return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, share)));
+  }
+
+  /** Handles a log that does not have the next offset to read. */
+  private CompletionStage<Place> elsewhere(PartitionReader reader, Place from, Throwable thrown) {
+    Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    if (failure instanceof LogTruncated truncated
+        && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
+      long next = truncated.divergesAt();
+      settings.listener().accept(new ConsumerEvent.Truncated(partition, from.offset(), next));
+      return CompletableFuture.completedFuture(new Place(next, truncated.lastEpoch()));
+    }
+    if (failure instanceof OffsetOutOfRange outOfRange) {
+      return byPolicy(reader, outOfRange)
+          .thenApply(
+              next -> {
+                settings
+                    .listener()
+                    .accept(new ConsumerEvent.OutOfRange(partition, from.offset(), next));
+                return new Place(next, -1);
+              });
+    }
+    return CompletableFuture.failedFuture(failure);
+  }
+}

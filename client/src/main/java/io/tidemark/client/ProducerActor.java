@@ -1,0 +1,385 @@
+package io.tidemark.client;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.client.core.OutgoingRecord;
+import io.tidemark.client.core.ProducerCore;
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.core.ProducerEffect;
+import io.tidemark.client.core.ProducerEffect.Settled;
+import io.tidemark.client.core.QueueItem;
+import io.tidemark.client.internal.BufferMemory;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.ReplicaRefs;
+import io.tidemark.client.internal.SendQueue;
+import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.dispatch.PreciseTimer;
+import io.tidemark.protocol.ControllerRequest.InitProducerId;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.wire.BrokerMessage.AskController;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.WireSerializer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
+
+/** The actor that runs {@link ProducerCore}. */
+final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
+
+  sealed interface Command {}
+
+  /** The {@link SendQueue} has new records. */
+  record TakeSends() implements Command {}
+
+  record Close() implements Command {}
+
+  private record Described(TopicDescribed topic) implements Command {}
+
+  private record IdAnswered(ControllerAnswered answer) implements Command {}
+
+  private record Located(ReplicaMessage.Located located) implements Command {}
+
+  private record Produced(ReplicaMessage.Reply reply) implements Command {}
+
+  private record Tick() implements Command {}
+
+  private record Rested() implements Command {}
+
+  /** A batch has waited for the full linger time. Dead letters of this message are not logged. */
+  private record Lingered() implements Command, DeadLetterSuppression {}
+
+  /** Interval of ticks while records are unacknowledged; the core decides what is due. */
+  private static final Duration TICK = Duration.ofMillis(10);
+
+  private static final Duration REST = Duration.ofSeconds(1);
+  private static final long FIND_AGAIN_NANOS = 200_000_000;
+  private static final long ID_PATIENCE_NANOS = 1_000_000_000;
+
+  private final String topic;
+  private final ClusterNodes nodes;
+  private final TimerScheduler<Command> timers;
+  private final PreciseTimer<Command> lingering;
+  private final ProducerCore core;
+  private final TopicSearch search;
+  private final ReplicaRefs replicas;
+  private final ActorRef<TopicDescribed> descriptions;
+  private final ActorRef<ControllerAnswered> ids;
+  private final ActorRef<ReplicaMessage.Reply> answers;
+  private final BufferMemory memory;
+  private final SendQueue sends;
+  private final int ownMaxBatchBytes;
+  private final Map<Long, CompletableFuture<Void>> flushes = new HashMap<>();
+  private final long origin = System.nanoTime();
+
+  /**
+   * Time at which the current sends are processed. Reading the clock for each record would cost
+   * more.
+   */
+  private long takenAt;
+
+  private UUID topicId;
+  private long nextFlush;
+
+  /** Number of records passed to the core, and how many of them have a reported result. */
+  private long given;
+
+  private long told;
+
+  /** The record with which the core failed. The core may not have stored it. */
+  private OutgoingRecord stumbledOn;
+
+  private long idRequest;
+  private long idAskedAt = -1;
+  private long findAgainAt;
+  private boolean ticking;
+  private long lingersUntil = Long.MAX_VALUE;
+
+  private ProducerActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      String topic,
+      SendQueue sends,
+      Setup setup) {
+    super(context);
+    context.setLoggerName(Producer.class);
+    ClusterNodes nodes = setup.nodes();
+    this.topic = topic;
+    this.search = new TopicSearch(List.of(topic));
+    this.nodes = nodes;
+    this.timers = timers;
+    this.lingering = new PreciseTimer<>(context.getSelf(), new Lingered());
+    this.memory = setup.memory();
+    this.sends = sends;
+    int firstPartition = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
+    this.core = new ProducerCore(topic, setup.settings(), firstPartition);
+    this.replicas =
+        new ReplicaRefs(
+            nodes,
+            DataChannels.get(context.getSystem()),
+            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+    this.ownMaxBatchBytes =
+        DataChannels.largestMessage(context.getSystem().settings().config())
+            - WireSerializer.OVERHEAD_BYTES;
+    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
+    this.ids = context.messageAdapter(ControllerAnswered.class, IdAnswered::new);
+    this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Produced::new);
+  }
+
+  /**
+   * Shared by all topics of a producer.
+   *
+   * @param memory each record's memory is released after its callback
+   */
+  record Setup(ProducerCoreSettings settings, ClusterNodes nodes, BufferMemory memory) {}
+
+  /**
+   * @param sends the records to send
+   */
+  static Behavior<Command> create(String topic, SendQueue sends, Setup setup) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> new ProducerActor(context, timers, topic, sends, setup)));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(TakeSends.class, this::onTakeSends)
+        .onMessage(Produced.class, this::onProduced)
+        .onMessage(Tick.class, this::onTick)
+        .onMessage(Rested.class, this::onRested)
+        .onMessage(Lingered.class, this::onLingered)
+        .onMessage(Described.class, this::onDescribed)
+        .onMessage(IdAnswered.class, this::onIdAnswered)
+        .onMessage(Located.class, this::onLocated)
+        .onMessage(Close.class, close -> Behaviors.stopped())
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<Command> onTakeSends(TakeSends take) {
+    takenAt = now();
+    if (sends.take(this::take)) {
+      getContext().getSelf().tell(take);
+    }
+    return goOn();
+  }
+
+  private void take(QueueItem item) {
+    if (item instanceof OutgoingRecord record) {
+      given++;
+      try {
+        performAll(core.send(record, takenAt));
+      } catch (RuntimeException e) {
+        stumbledOn = record;
+        throw e;
+      }
+    } else if (item instanceof SendQueue.Begin begin) {
+      core.begin(begin.producer);
+    } else {
+      long token = nextFlush++;
+      flushes.put(token, ((SendQueue.Flush) item).done);
+      performAll(core.flush(token, takenAt));
+    }
+  }
+
+  private Behavior<Command> onProduced(Produced produced) {
+    ReplicaMessage.Reply reply = produced.reply();
+    return perform(core.answered(reply.requestId(), (ProduceResponse) reply.response(), now()));
+  }
+
+  private Behavior<Command> onDescribed(Described described) {
+    TopicDescribed found = described.topic();
+    if (found.error() != ErrorCode.NONE) {
+      return perform(core.denied(found.error(), TopicFailure.NOT_AUTHORIZED));
+    }
+    replicas.described(found);
+    search.described(topic, found.topicId() != null, now());
+    topicId = found.topicId() == null ? topicId : found.topicId();
+    int maxBatchBytes = Math.min(found.maxBatchBytes(), ownMaxBatchBytes);
+    return perform(core.topicDescribed(found.topicId(), maxBatchBytes, found.partitions(), now()));
+  }
+
+  private Behavior<Command> onIdAnswered(IdAnswered answered) {
+    if (answered.answer().requestId() != idRequest || idAskedAt < 0) {
+      return this;
+    }
+    idAskedAt = -1;
+    if (answered.answer().response() instanceof ControllerResponse.Failed failed
+        && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+      performAll(core.denied(failed.error(), failed.message()));
+    }
+    return answered.answer().response() instanceof ProducerIdGiven given
+            && given.error() == ErrorCode.NONE
+        ? perform(core.producerIdGiven(given.producerId(), now()))
+        : perform(core.producerIdRefused());
+  }
+
+  private Behavior<Command> onLocated(Located located) {
+    replicas.located(located.located());
+    return this;
+  }
+
+  private Behavior<Command> onTick(Tick tick) {
+    ticking = false;
+    long now = now();
+    if (now >= findAgainAt) {
+      findAgainAt = now + FIND_AGAIN_NANOS;
+      replicas.findWaiting();
+      search.complaints(now).forEach(it -> getContext().getLog().warn("Records wait for {}", it));
+    }
+    if (idAskedAt >= 0 && now - idAskedAt >= ID_PATIENCE_NANOS) {
+      askProducerId();
+    }
+    performAll(core.timePassed(now));
+    if (core.isIdle() && !timers.isTimerActive(new Rested())) {
+      timers.startSingleTimer(new Rested(), REST);
+    }
+    return goOn();
+  }
+
+  private Behavior<Command> onRested(Rested rested) {
+    core.releaseBuffers();
+    return this;
+  }
+
+  private Behavior<Command> onLingered(Lingered lingered) {
+    lingersUntil = Long.MAX_VALUE;
+    return perform(core.timePassed(now()));
+  }
+
+  private Behavior<Command> perform(List<ProducerEffect> effects) {
+    performAll(effects);
+    return goOn();
+  }
+
+  private void performAll(List<ProducerEffect> effects) {
+    // Usually there are no effects. An iterator for each record would cause most of the garbage.
+    if (!effects.isEmpty()) {
+      effects.forEach(this::perform);
+    }
+  }
+
+  private Behavior<Command> goOn() {
+    if (!ticking && !core.isIdle()) {
+      ticking = true;
+      timers.startSingleTimer(new Tick(), TICK);
+    }
+    if (core.lingersUntil() < lingersUntil) {
+      lingersUntil = core.lingersUntil();
+      lingering.tellIn(lingersUntil - now());
+    }
+    return this;
+  }
+
+  private void perform(ProducerEffect effect) {
+    if (effect instanceof ProducerEffect.SendBatch send) {
+      replicas.send(
+          send.leaderId(),
+          send.request().partition(),
+          new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
+    } else if (effect instanceof ProducerEffect.Succeeded success) {
+      tell(
+          success.records(),
+          i -> new RecordMetadata(topic, success.partition(), success.offset(i)),
+          null);
+    } else if (effect instanceof ProducerEffect.Failed failure) {
+      tell(
+          failure.records(),
+          i -> null,
+          new ProducerFailure(
+              failure.error(),
+              topic,
+              failure.partition(),
+              failure.mayBeWritten(),
+              failure.reason()));
+    } else if (effect instanceof ProducerEffect.AskTopic) {
+      nodes.describe(topic, descriptions);
+    } else if (effect instanceof ProducerEffect.AskProducerId) {
+      askProducerId();
+    } else if (effect instanceof ProducerEffect.ForgetReplica forget) {
+      replicas.forget(forget.brokerId(), new PartitionId(topicId, forget.partition()));
+    } else if (effect instanceof ProducerEffect.Flushed flushed) {
+      flushes.remove(flushed.token()).complete(null);
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void askProducerId() {
+    idAskedAt = now();
+    nodes.tellAny(new AskController(++idRequest, new InitProducerId(), ids));
+  }
+
+  /**
+   * Calls each callback before releasing its record's memory. So an empty buffer means that every
+   * result was reported. The memory is released before the next callback, which may need it to send
+   * again.
+   */
+  private void tell(Settled records, IntFunction<RecordMetadata> written, ProducerFailure failure) {
+    int count = records.callbacks().size();
+    long left = records.reservedBytes();
+    long each = left / count;
+    for (int i = 0; i < count; i++) {
+      told++;
+      Callbacks.tell((SendCallback) records.callbacks().get(i), written.apply(i), failure);
+      long released = i < count - 1 ? each : left;
+      left -= released;
+      memory.release(released);
+    }
+  }
+
+  /**
+   * Fails the remaining records. There are some only if the actor system ends without its
+   * coordinated shutdown.
+   */
+  private Behavior<Command> onPostStop(PostStop signal) {
+    memory.close();
+    String reason = "the actor system has ended";
+    performAll(core.giveUp(reason));
+    ProducerFailure failure =
+        new ProducerFailure(ErrorCode.REQUEST_TIMED_OUT, topic, -1, false, reason);
+    if (stumbledOn != null && told < given) {
+      refuse(stumbledOn, failure);
+    }
+    flushes.values().forEach(done -> done.complete(null));
+    sends.end(
+        item -> {
+          if (item instanceof OutgoingRecord record) {
+            refuse(record, failure);
+          } else if (item instanceof SendQueue.Flush flush) {
+            flush.done.complete(null);
+          }
+        });
+    return this;
+  }
+
+  private void refuse(OutgoingRecord record, ProducerFailure failure) {
+    Callbacks.tell((SendCallback) record.callback, null, failure);
+    memory.release(record.bytes);
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+}

@@ -1,0 +1,328 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.client.core.ReaderCore;
+import io.tidemark.client.core.ReaderEffect;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.ReplicaRefs;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsRequest.Position;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** The actor that runs {@link ReaderCore}. */
+final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
+
+  sealed interface Command {}
+
+  /** A request to the reader. Requests are answered one after the other. */
+  sealed interface Call extends Command {
+    CompletableFuture<?> result();
+
+    /** Its time limit; null for none. */
+    Duration patience();
+  }
+
+  /** Reads the next batches from an offset on. */
+  record Read(
+      long offset, int lastEpoch, int maxBytes, Duration patience, CompletableFuture<Served> result)
+      implements Call {}
+
+  /** An answer, with the broker that gave it and the topic's ID. */
+  record Served(FetchResponse response, int broker, UUID topicId) {}
+
+  record Find(Position position, long timestamp, Duration patience, CompletableFuture<Long> result)
+      implements Call {}
+
+  record DeleteBefore(long offset, Duration patience, CompletableFuture<Long> result)
+      implements Call {}
+
+  record Close() implements Command {}
+
+  private record Described(TopicDescribed topic) implements Command {}
+
+  private record Located(ReplicaMessage.Located located) implements Command {}
+
+  private record Answered(ReplicaMessage.Reply reply) implements Command {}
+
+  private record Tick() implements Command {}
+
+  /**
+   * A queued call.
+   *
+   * @param giveUpAt deadline on the clock of {@link #now}
+   */
+  private record Waiting(Call call, long giveUpAt) {}
+
+  private static final Duration TICK = Duration.ofMillis(50);
+  private static final int MAX_CALLS = 1_000;
+
+  private final String topic;
+  private final int partition;
+  private final ClusterNodes nodes;
+  private final TimerScheduler<Command> timers;
+  private final ReaderCore core;
+  private final ReplicaRefs replicas;
+  private final ActorRef<TopicDescribed> descriptions;
+  private final ActorRef<ReplicaMessage.Reply> answers;
+  private final long origin = System.nanoTime();
+
+  /** The core is working on the first one. */
+  private final Deque<Waiting> calls = new ArrayDeque<>();
+
+  private final CompletableFuture<Done> ended;
+  private UUID topicId;
+
+  /** The topic that the last records came from; null before the first. */
+  private UUID readFrom;
+
+  /**
+   * Whether the topic was created again since the last read. The caller's offsets are then of the
+   * old one.
+   */
+  private boolean recreated;
+
+  private boolean ticking;
+
+  private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(ReaderActor.class);
+    this.topic = setup.topic();
+    this.partition = setup.partition();
+    this.nodes = setup.nodes();
+    this.ended = setup.ended();
+    this.timers = timers;
+    this.core = new ReaderCore(partition, setup.source().onlyBroker(), setup.source().rack());
+    core.setIsolation(setup.source().isolation());
+    this.replicas =
+        new ReplicaRefs(
+            nodes,
+            DataChannels.get(context.getSystem()),
+            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
+    this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
+  }
+
+  /**
+   * The replica to read from.
+   *
+   * @param onlyBroker the broker to read from; −1 for the leader or the replica that it proposes
+   * @param rack the reader's rack; empty to read only from the leader
+   */
+  record Source(int onlyBroker, String rack, IsolationLevel isolation) {
+    Source(int onlyBroker, String rack) {
+      this(onlyBroker, rack, IsolationLevel.READ_UNCOMMITTED);
+    }
+  }
+
+  /**
+   * @param ended completes when the actor stops
+   */
+  record Setup(
+      String topic,
+      int partition,
+      Source source,
+      ClusterNodes nodes,
+      CompletableFuture<Done> ended) {}
+
+  static Behavior<Command> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new ReaderActor(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Call.class, this::onCall)
+        .onMessage(Answered.class, this::onAnswered)
+        .onMessage(Described.class, this::onDescribed)
+        .onMessage(Located.class, this::onLocated)
+        .onMessage(Tick.class, this::onTick)
+        .onMessage(Close.class, close -> Behaviors.stopped())
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<Command> onCall(Call call) {
+    if (calls.size() >= MAX_CALLS) {
+      String reason = MAX_CALLS + " calls of this reader are already waiting; try again later";
+      call.result()
+          .completeExceptionally(
+              new ReadFailure(ErrorCode.REQUEST_TIMED_OUT, topic, partition, reason));
+      return this;
+    }
+    boolean never = call.patience() == null;
+    calls.add(new Waiting(call, never ? Long.MAX_VALUE : now() + call.patience().toNanos()));
+    return calls.size() == 1 ? perform(begin(call)) : this;
+  }
+
+  private List<ReaderEffect> begin(Call call) {
+    if (topicId != null) {
+      core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), -1));
+    }
+    if (call instanceof Read read && readFrom != null && !readFrom.equals(topicId)) {
+      // The offset belongs to a deleted topic.
+      readFrom = null;
+      return List.of(new ReaderEffect.OutOfRange(read.offset()));
+    } else if (call instanceof Read read) {
+      return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
+    } else if (call instanceof Find find) {
+      return core.find(find.position(), find.timestamp(), now());
+    }
+    long offset = ((DeleteBefore) call).offset();
+    return recreated
+        ? List.of(new ReaderEffect.OutOfRange(offset))
+        : core.deleteBefore(offset, now());
+  }
+
+  private Behavior<Command> onAnswered(Answered answered) {
+    ReplicaMessage.Reply reply = answered.reply();
+    return perform(core.answered(reply.requestId(), reply.response(), now()));
+  }
+
+  private Behavior<Command> onDescribed(Described described) {
+    TopicDescribed found = described.topic();
+    if (found.error() != ErrorCode.NONE) {
+      core.giveUp();
+      while (!calls.isEmpty()) {
+        fail(new ReadFailure(found.error(), topic, partition, TopicFailure.NOT_AUTHORIZED));
+      }
+      return this;
+    }
+    replicas.described(found);
+    if (found.partitions().size() <= partition) {
+      return perform(core.described(null, null, now()));
+    }
+    if (topicId != null && !topicId.equals(found.topicId())) {
+      core.topicIsNew();
+      recreated = true;
+    }
+    topicId = found.topicId();
+    PartitionState state = found.partitions().get(partition);
+    int known = Math.max(core.leastEpoch(), state.leaderEpoch());
+    core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), known));
+    return perform(core.described(topicId, state, now()));
+  }
+
+  private Behavior<Command> onLocated(Located located) {
+    replicas.located(located.located());
+    return this;
+  }
+
+  private Behavior<Command> onTick(Tick tick) {
+    ticking = false;
+    giveUpOverdue(now());
+    replicas.findWaiting();
+    return perform(core.timePassed(now()));
+  }
+
+  private void giveUpOverdue(long now) {
+    Waiting first = calls.peek();
+    for (Waiting waiting : List.copyOf(calls)) {
+      if (now >= waiting.giveUpAt()) {
+        calls.remove(waiting);
+        ReaderEffect.Trouble trouble = core.trouble();
+        String reason = "no answer within " + waiting.call().patience() + ": " + trouble.reason();
+        waiting
+            .call()
+            .result()
+            .completeExceptionally(new ReadFailure(trouble.error(), topic, partition, reason));
+      }
+    }
+    if (first != null && calls.peek() != first) {
+      core.giveUp();
+    }
+  }
+
+  private Behavior<Command> perform(List<ReaderEffect> effects) {
+    for (ReaderEffect effect : effects) {
+      perform(effect);
+    }
+    if (core.isIdle() && !calls.isEmpty()) {
+      return perform(begin(calls.peek().call()));
+    }
+    if (!ticking && !core.isIdle()) {
+      ticking = true;
+      timers.startSingleTimer(new Tick(), TICK);
+    }
+    return this;
+  }
+
+  private void perform(ReaderEffect effect) {
+    if (effect instanceof ReaderEffect.Send send) {
+      replicas.send(
+          send.broker(),
+          send.request().partition(),
+          new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
+    } else if (effect instanceof ReaderEffect.AskTopic ask && ask.routine()) {
+      nodes.describeShared(topic, descriptions);
+    } else if (effect instanceof ReaderEffect.AskTopic) {
+      nodes.describe(topic, descriptions);
+    } else if (effect instanceof ReaderEffect.ForgetReplica forget) {
+      replicas.forget(forget.broker(), new PartitionId(topicId, partition));
+    } else if (effect instanceof ReaderEffect.Deliver deliver) {
+      readFrom = topicId;
+      recreated = false;
+      ((Read) calls.remove().call())
+          .result()
+          .complete(new Served(deliver.response(), deliver.broker(), topicId));
+    } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
+      Call call = calls.remove().call();
+      CompletableFuture<Long> result =
+          call instanceof Find find ? find.result() : ((DeleteBefore) call).result();
+      result.complete(deliver.offset());
+    } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
+      fail(new OffsetOutOfRange(topic, partition, outOfRange.offset()));
+    } else if (effect instanceof ReaderEffect.Truncated truncated) {
+      fail(new LogTruncated(new TopicPartition(topic, partition), truncated));
+    } else if (effect instanceof ReaderEffect.Refused refused) {
+      fail(
+          refused.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+              ? new ReadFailure(refused.error(), topic, partition, core.trouble().reason())
+              : new ReadFailure(refused.error(), topic, partition));
+    } else if (effect instanceof ReaderEffect.Complain complaint) {
+      getContext()
+          .getLog()
+          .warn(
+              "Cannot read {}-{}: {}: {}; the reader keeps trying",
+              topic,
+              partition,
+              complaint.trouble().error(),
+              complaint.trouble().reason());
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void fail(RuntimeException failure) {
+    calls.remove().call().result().completeExceptionally(failure);
+  }
+
+  private Behavior<Command> onPostStop(PostStop signal) {
+    ended.complete(Done.getInstance());
+    return this;
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+}

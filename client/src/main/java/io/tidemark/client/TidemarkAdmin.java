@@ -1,0 +1,363 @@
+package io.tidemark.client;
+
+import io.tidemark.client.internal.Asking;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.common.PartitionState;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.AddVoter;
+import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
+import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.protocol.ControllerRequest.CreatePartitions;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.ControllerRequest.DeleteTopic;
+import io.tidemark.protocol.ControllerRequest.DescribeQuorum;
+import io.tidemark.protocol.ControllerRequest.DescribeTopicConfigs;
+import io.tidemark.protocol.ControllerRequest.DrainBroker;
+import io.tidemark.protocol.ControllerRequest.ElectLeader;
+import io.tidemark.protocol.ControllerRequest.RemoveVoter;
+import io.tidemark.protocol.ControllerRequest.UnregisterBroker;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
+import io.tidemark.protocol.ControllerResponse.TopicConfigs;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.AskController;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.BrokerMessage.ListTopics;
+import io.tidemark.wire.BrokerMessage.TopicsListed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Administers a cluster: topics, consumer groups, replicas, and the voters of the controller
+ * quorum. {@link TidemarkClient#admin} returns it. Calls fail with {@link TopicFailure}, unless
+ * they name another failure. Brokers apply a change a moment after its call has completed.
+ */
+public final class TidemarkAdmin {
+  private static final Duration VOTERS = Duration.ofSeconds(35);
+  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+
+  private final TidemarkClient client;
+  private final Asking asking;
+  private final GroupAdmin groups;
+  private final Duration apiTimeout;
+
+  TidemarkAdmin(TidemarkClient client, Asking asking, Duration apiTimeout) {
+    this.client = client;
+    this.asking = asking;
+    this.groups = new GroupAdmin(client, new GroupCoordinatorClient(client.nodes(), asking));
+    this.apiTimeout = apiTimeout;
+  }
+
+  /** Creates, deletes and lists access rules. */
+  public AclAdmin acls() {
+    return new AclAdmin(client);
+  }
+
+  /**
+   * The names and ids of all topics, internal ones included. Fails with {@link TopicFailure} when
+   * no broker answers.
+   */
+  public CompletionStage<SortedMap<String, UUID>> listTopics() {
+    return listTopics(new TreeMap<>());
+  }
+
+  private CompletionStage<SortedMap<String, UUID>> listTopics(SortedMap<String, UUID> known) {
+    String after = known.isEmpty() ? "" : known.lastKey();
+    return Asking.orFail(
+            asking.any(
+                TopicsListed.class,
+                replyTo -> new ListTopics(after, replyTo),
+                DESCRIBE,
+                listed -> true),
+            silence -> new TopicFailure(silence.error(), null, silence.getMessage()))
+        .thenCompose(
+            listed -> {
+              known.putAll(listed.topics());
+              return listed.topics().size() < TopicsListed.MAX_TOPICS
+                  ? CompletableFuture.completedFuture(known)
+                  : listTopics(known);
+            });
+  }
+
+  /** Creates a topic, and returns its ID. */
+  public CompletionStage<UUID> createTopic(NewTopic topic) {
+    CreateTopic request = topic.request(false);
+    return change(topic.name(), request).thenApply(done -> request.topicId());
+  }
+
+  /** Fails as {@link #createTopic} would, but creates nothing. */
+  public CompletionStage<Void> validateTopic(NewTopic topic) {
+    return change(topic.name(), topic.request(true));
+  }
+
+  /** The partitions of a topic. Fails when the topic does not exist. */
+  public CompletionStage<TopicDescription> describeTopic(String topic) {
+    return client
+        .describeTopic(topic)
+        .thenApply(
+            found -> {
+              if (found.topicId() == null) {
+                throw new TopicFailure(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC);
+              }
+              return found;
+            });
+  }
+
+  /**
+   * Deletes a topic and frees its disk space. A later topic of this name has none of its records or
+   * offsets.
+   */
+  public CompletionStage<Void> deleteTopic(String topic) {
+    return describeTopic(topic)
+        .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId())));
+  }
+
+  /**
+   * Adds partitions. Keys then belong to other partitions, but existing records do not move.
+   *
+   * @param total the new number of partitions
+   * @param assignment the brokers of each new partition; empty lets the controller choose
+   */
+  public CompletionStage<Void> createPartitions(
+      String topic, int total, List<List<Integer>> assignment) {
+    return change(topic, new CreatePartitions(topic, total, assignment, false));
+  }
+
+  /** The settings of a topic, with the defaults that it got at its creation. */
+  public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) {
+    return client
+        .require(topic, new DescribeTopicConfigs(topic))
+        .thenApply(found -> ((TopicConfigs) found).configs());
+  }
+
+  /**
+   * Changes settings of a topic while it is in use.
+   *
+   * @param reset settings that get their defaults again
+   */
+  public CompletionStage<Void> alterTopicConfigs(
+      String topic, Map<String, String> set, List<String> reset) {
+    return change(topic, new AlterTopicConfigs(topic, set, reset, false));
+  }
+
+  /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
+  public CompletionStage<Void> electPreferredLeader(String topic, int partition) {
+    return change(topic, new ElectLeader(topic, partition, false));
+  }
+
+  /**
+   * If the partition has no leader, elects the live replica with the longest log. <b>Acknowledged
+   * records can be lost.</b>
+   */
+  public CompletionStage<Void> electUncleanLeader(String topic, int partition) {
+    return change(topic, new ElectLeader(topic, partition, true));
+  }
+
+  /** All registered brokers, sorted by ID. */
+  public CompletionStage<List<BrokerDescription>> describeBrokers() {
+    return client
+        .describeTopic(null)
+        .thenApply(
+            cluster ->
+                cluster.brokers().keySet().stream()
+                    .sorted()
+                    .map(
+                        id ->
+                            new BrokerDescription(
+                                id, cluster.brokers().get(id), !cluster.unfenced().contains(id)))
+                    .toList());
+  }
+
+  /**
+   * Starts to move all replicas of a broker to other brokers. Topics that are created while it
+   * still runs may use it again.
+   */
+  public CompletionStage<Void> drainBroker(int brokerId) {
+    return change(null, new DrainBroker(brokerId));
+  }
+
+  /** Forgets a broker that has stopped, and has no replicas. */
+  public CompletionStage<Void> unregisterBroker(int brokerId) {
+    return change(null, new UnregisterBroker(brokerId));
+  }
+
+  /** The leader and the voters of the controller quorum, and how far each has replicated. */
+  public CompletionStage<QuorumDescription> describeQuorum() {
+    return client
+        .require(null, new DescribeQuorum())
+        .thenApply(found -> ((QuorumDescribed) found).quorum());
+  }
+
+  private CompletionStage<Void> change(String topic, ControllerRequest request) {
+    return client.require(topic, request).thenApply(done -> null);
+  }
+
+  /** All groups with members or offsets. Fails with {@link GroupFailure}. */
+  public CompletionStage<SortedMap<String, GroupState>> listGroups() {
+    return groups.list();
+  }
+
+  /**
+   * Deletes a group's offsets. Fails with {@link GroupFailure} when it has members, or does not
+   * exist.
+   */
+  public CompletionStage<Void> deleteGroup(String groupId) {
+    return groups.delete(groupId);
+  }
+
+  /**
+   * Deletes a group's offsets in one topic. Fails with {@link GroupFailure} while members read that
+   * topic.
+   */
+  public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) {
+    return describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found));
+  }
+
+  /**
+   * The members, the progress and the lag of a consumer group. A group that never committed has no
+   * partitions. Fails with {@link GroupFailure} when the group's coordinator does not answer, and
+   * with {@link ReadFailure} when the leader of one of its partitions does not.
+   */
+  public CompletionStage<GroupDescription> describeGroup(String groupId) {
+    return groups.describe(groupId);
+  }
+
+  /**
+   * Sets the offsets from which a group continues, for example to process records again. Stop all
+   * members of the group first: a group with members is refused. {@link PartitionReader} looks up
+   * offsets by time.
+   *
+   * <p>Fails with {@link GroupFailure} when the group has members or its coordinator does not
+   * answer, and with {@link TopicFailure} when a partition does not exist. Then no offset is
+   * changed.
+   *
+   * @param offsets the next record to read in each partition, from 0; the group's other partitions
+   *     keep their offsets
+   */
+  public CompletionStage<Void> setGroupOffsets(String groupId, Map<TopicPartition, Long> offsets) {
+    return groups.setOffsets(groupId, offsets);
+  }
+
+  /**
+   * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
+   * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
+   * Fails with {@link OffsetOutOfRange} when the offset is above the high watermark.
+   *
+   * @param offset the first record that stays; −1 deletes all committed records
+   * @return the first offset of the leader's log, which may be higher than the one asked for
+   */
+  public CompletionStage<Long> deleteRecords(String topic, int partition, long offset) {
+    return client
+        .reader(topic, partition)
+        .thenCompose(
+            leader -> leader.deleteBefore(offset).whenComplete((start, failure) -> leader.close()));
+  }
+
+  /**
+   * Moves a partition to other brokers while it is in use. Completes when the move has begun: the
+   * new replicas copy the log, then the old ones are removed, see {@link PartitionState}. Fails
+   * with {@link TopicFailure}.
+   *
+   * @param brokers the preferred leader first; null cancels a move. It replaces a move under way
+   */
+  public CompletionStage<Void> reassignPartition(
+      String topic, int partition, List<Integer> brokers) {
+    return change(topic, new AlterPartitionReassignment(topic, partition, brokers));
+  }
+
+  /**
+   * Adds a voter to the controller quorum. Waits up to 30 s until the broker has replicated the
+   * quorum's log, and completes when the change is committed. Use an odd number of voters. Fails
+   * with {@link VoterFailure}.
+   */
+  public CompletionStage<Void> addVoter(int brokerId) {
+    return changeVoters(new AddVoter(brokerId), brokerId);
+  }
+
+  /**
+   * Removes a voter. If it is the active controller, another voter takes over. Fails with {@link
+   * VoterFailure}.
+   */
+  public CompletionStage<Void> removeVoter(int brokerId) {
+    return changeVoters(new RemoveVoter(brokerId), brokerId);
+  }
+
+  /** Sends the request to one broker only, because a completed change cannot be repeated. */
+  private CompletionStage<Void> changeVoters(ControllerRequest change, int brokerId) {
+    ClusterNodes nodes = client.nodes();
+    CompletionStage<ControllerAnswered> answer =
+        client
+            .describeTopic(null)
+            .thenCompose(
+                cluster ->
+                    nodes.ask(
+                        cluster
+                            .brokers()
+                            .getOrDefault(cluster.controllerId(), nodes.bootstrap().get(0)),
+                        ControllerAnswered.class,
+                        replyTo -> new AskController(0, change, replyTo),
+                        VOTERS));
+    return Asking.orFail(
+            answer,
+            silence ->
+                new VoterFailure(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    brokerId,
+                    silence.getMessage() + "; the voters may or may not have been changed"))
+        .thenCompose(
+            answered -> {
+              if (answered.response() instanceof ControllerResponse.Done) {
+                return CompletableFuture.completedFuture(null);
+              }
+              String reason =
+                  answered.response() instanceof ControllerResponse.Failed failed
+                      ? failed.message()
+                      : "unexpected answer " + answered.response();
+              return CompletableFuture.failedFuture(
+                  new VoterFailure(answered.response().error(), brokerId, reason));
+            });
+  }
+
+  /**
+   * The state of one replica. Fails with {@link TopicFailure}, also when its broker does not answer
+   * within a few seconds.
+   */
+  public CompletionStage<ReplicaDescription> describeReplica(
+      TopicDescription topic, int partition, int broker) {
+    String address = topic.brokers().get(broker);
+    if (topic.topicId() == null || partition < 0 || address == null) {
+      ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      String reason = "partition %d or broker %d does not exist".formatted(partition, broker);
+      return CompletableFuture.failedFuture(new TopicFailure(error, topic.topic(), reason));
+    }
+    PartitionId id = new PartitionId(topic.topicId(), partition);
+    return Asking.orFail(
+            client
+                .nodes()
+                .ask(
+                    address,
+                    ReplicaMessage.Described.class,
+                    replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
+                    Asking.least(DESCRIBE, apiTimeout)),
+            silence ->
+                new TopicFailure(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    topic.topic(),
+                    "broker %d did not describe its replica of partition %d: %s"
+                        .formatted(broker, partition, silence.getMessage())))
+        .thenApply(ReplicaDescription::of);
+  }
+}

@@ -1,0 +1,311 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.Props;
+import com.typesafe.config.Config;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.internal.Asking;
+import io.tidemark.client.internal.BufferMemory;
+import io.tidemark.client.internal.ClientPortTransport;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.SendQueue;
+import io.tidemark.client.internal.Spawner;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.security.SecuritySettings;
+import io.tidemark.settings.SettingNames;
+import io.tidemark.settings.SettingsReader;
+import io.tidemark.wire.BrokerMessage.AskController;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/**
+ * The entry point for clients: it creates readers and manages topics, and {@link ProducerSettings}
+ * uses it to create producers. It works in any actor system that can reach the brokers: on a node
+ * of the cluster, or, with {@link #connect}, in a separate system.
+ */
+public final class TidemarkClient {
+  private static final String CLIENTS = "tidemark-clients";
+  private static final String API_TIMEOUT = "tidemark.client.api-timeout";
+  private static final Duration ANSWER = Duration.ofSeconds(5);
+  private static final Duration VOTERS = Duration.ofSeconds(35);
+  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+
+  private final ActorSystem<?> system;
+  private final ClusterNodes nodes;
+  private final Duration apiTimeout;
+  private final Asking asking;
+  private final Spawner spawner;
+  private final Set<Producer<?, ?>> producers = ConcurrentHashMap.newKeySet();
+
+  public TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
+    Config config = Objects.requireNonNull(system, "system").settings().config();
+    Objects.requireNonNull(nodes, "nodes");
+    checkSettings(config);
+    // If data channels cannot start, fail here and not in an actor at its first message.
+    DataChannels.get(system);
+    this.apiTimeout = apiTimeout(config);
+    this.system = system;
+    this.nodes = nodes;
+    this.asking = new Asking(nodes, apiTimeout);
+    this.spawner = new Spawner(system, CLIENTS + "-" + UUID.randomUUID());
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseServiceStop(), "tidemark-producers", this::closeProducers);
+  }
+
+  /**
+   * Creates a client outside of the cluster, which uses only the brokers' client ports. The actor
+   * system needs no remoting. Returns at once; connections are opened when they are needed.
+   *
+   * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
+   * @throws IllegalArgumentException when an address or a setting is wrong
+   */
+  public static TidemarkClient connect(ActorSystem<?> system, List<String> bootstrap) {
+    for (String address : bootstrap) {
+      if (!address.matches("[^@/]+:[0-9]{1,5}")) {
+        throw new IllegalArgumentException(
+            "invalid broker address '" + address + "'; allowed: host:port");
+      }
+    }
+    return new TidemarkClient(system, new ClusterNodes(new ClientPortTransport(system), bootstrap));
+  }
+
+  /**
+   * Validates the settings of clients, producers, consumers and committers.
+   *
+   * @param config the configuration of an actor system
+   * @throws IllegalArgumentException when a setting is wrong; the message has its path, its value
+   *     and the allowed values
+   */
+  public static void checkSettings(Config config) {
+    SettingNames.check(config);
+    SecuritySettings.from(config);
+    apiTimeout(config);
+    ProducerSettings.check(config);
+    ConsumerSettings.check(config);
+    CommitterSettings.create(config.getConfig(CommitterSettings.CONFIG_PATH));
+  }
+
+  private static Duration apiTimeout(Config config) {
+    return Duration.ofMillis(
+        new SettingsReader(config).millis(API_TIMEOUT, Duration.ofMillis(10), Duration.ofHours(1)));
+  }
+
+  /** Closes producers before the node leaves the cluster, so that no waiting record is lost. */
+  private CompletionStage<Done> closeProducers() {
+    return CompletableFuture.allOf(
+            producers.stream()
+                .map(producer -> producer.close().toCompletableFuture())
+                .toArray(CompletableFuture[]::new))
+        .thenApply(closed -> Done.getInstance());
+  }
+
+  Config config() {
+    return system.settings().config();
+  }
+
+  void opened(Producer<?, ?> producer) {
+    producers.add(producer);
+  }
+
+  void closed(Producer<?, ?> producer) {
+    producers.remove(producer);
+  }
+
+  ActorRef<ProducerActor.Command> startProducer(
+      String topic, SendQueue sends, ProducerCoreSettings settings, BufferMemory memory) {
+    return system.systemActorOf(
+        ProducerActor.create(topic, sends, new ProducerActor.Setup(settings, nodes, memory)),
+        "tidemark-producer-" + UUID.randomUUID(),
+        Props.empty());
+  }
+
+  /** Creates a reader that reads from the partition's leader. */
+  public CompletionStage<PartitionReader> reader(String topic, int partition) {
+    return reader(topic, partition, new ReaderActor.Source(-1, ""), apiTimeout);
+  }
+
+  /**
+   * Creates a reader that reads from the partition's leader, and may hide open and aborted
+   * transactions.
+   */
+  public CompletionStage<PartitionReader> reader(
+      String topic, int partition, IsolationLevel isolation) {
+    return reader(
+        topic,
+        partition,
+        new ReaderActor.Source(-1, "", Objects.requireNonNull(isolation, "isolation")),
+        apiTimeout);
+  }
+
+  /**
+   * Creates a reader that prefers an in-sync replica in its own rack (KIP-392). This reduces the
+   * traffic between racks, but records become visible a little later.
+   *
+   * @param rack the value of {@code tidemark.broker.rack} on these brokers
+   */
+  public CompletionStage<PartitionReader> reader(String topic, int partition, String rack) {
+    return reader(topic, partition, new ReaderActor.Source(-1, rack), apiTimeout);
+  }
+
+  /**
+   * Creates a reader whose calls have no time limit, so that a stream continues after any outage.
+   */
+  CompletionStage<PartitionReader> patientReader(
+      TopicPartition partition, ConsumerSettings<?, ?> settings) {
+    ReaderActor.Source source = new ReaderActor.Source(-1, settings.rack(), settings.isolation());
+    return reader(partition.topic(), partition.partition(), source, null);
+  }
+
+  ClusterNodes nodes() {
+    return nodes;
+  }
+
+  ActorSystem<?> system() {
+    return system;
+  }
+
+  Executor executor() {
+    return system.executionContext();
+  }
+
+  /**
+   * Creates a reader for one specific replica. It returns the records that this broker has and
+   * knows to be committed. {@link PartitionReader#latest} and the other offsets still come from the
+   * leader, so the replica may reach them a little later.
+   */
+  public CompletionStage<PartitionReader> replicaReader(String topic, int partition, int broker) {
+    return reader(topic, partition, new ReaderActor.Source(broker, ""), apiTimeout);
+  }
+
+  private CompletionStage<PartitionReader> reader(
+      String topic, int partition, ReaderActor.Source source, Duration patience) {
+    if (topic == null || partition < 0) {
+      return CompletableFuture.failedFuture(
+          new ReadFailure(
+              ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+              topic,
+              partition,
+              "the topic needs a name, and the partition must be 0 or higher"));
+    }
+    ReaderActor.Setup setup =
+        new ReaderActor.Setup(topic, partition, source, nodes, new CompletableFuture<>());
+    return spawn(ReaderActor.create(setup))
+        .thenApply(actor -> new PartitionReader(setup, patience, actor));
+  }
+
+  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
+    return spawner.spawn(behavior);
+  }
+
+  /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */
+  public TidemarkAdmin admin() {
+    return new TidemarkAdmin(this, asking, apiTimeout);
+  }
+
+  /**
+   * Creates a topic. Completes when the controller quorum has committed it. Its partitions have
+   * leaders a moment later. Fails with {@link TopicFailure}.
+   *
+   * @param configs see {@code TopicConfig} for the names
+   */
+  public CompletionStage<UUID> createTopic(
+      String name, int partitions, int replicationFactor, Map<String, String> configs) {
+    if (configs != null && configs.keySet().stream().anyMatch(Objects::isNull)) {
+      return CompletableFuture.failedFuture(
+          new TopicFailure(ErrorCode.INVALID_CONFIG, name, "a setting has no name"));
+    }
+    CreateTopic request =
+        new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs);
+    return require(name, request).thenApply(created -> request.topicId());
+  }
+
+  static TopicFailure failure(String topic, ControllerResponse response) {
+    String message =
+        response instanceof ControllerResponse.Failed failed
+            ? failed.message()
+            : "unexpected answer " + response;
+    return new TopicFailure(response.error(), topic, message);
+  }
+
+  /** Like {@link #ask}, but an error becomes a {@link TopicFailure}. */
+  CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
+    return ask(topic, request)
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw failure(topic, response);
+              }
+              return response;
+            });
+  }
+
+  /** Only for requests that are safe to repeat. */
+  CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
+    return Asking.orFail(
+            asking.any(
+                ControllerAnswered.class,
+                replyTo -> new AskController(0, request, replyTo),
+                ANSWER,
+                answered -> true),
+            silence ->
+                new TopicFailure(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    topic,
+                    "%s; it is unknown whether this %s was done"
+                        .formatted(silence.getMessage(), request.getClass().getSimpleName())))
+        .thenApply(ControllerAnswered::response);
+  }
+
+  /**
+   * Describes a topic as one of the brokers currently knows it; null describes only the cluster. An
+   * unknown topic has no ID and no partitions. Fails with {@link TopicFailure} when no broker
+   * answers.
+   */
+  public CompletionStage<TopicDescription> describeTopic(String topic) {
+    return Asking.orFail(
+            asking.any(
+                TopicDescribed.class,
+                replyTo -> new DescribeTopic(topic, replyTo),
+                DESCRIBE,
+                found -> true),
+            silence -> new TopicFailure(silence.error(), topic, silence.getMessage()))
+        .thenApply(TidemarkClient::authorized)
+        .thenApply(
+            found ->
+                new TopicDescription(
+                    topic,
+                    found.topicId(),
+                    found.partitions(),
+                    found.brokers(),
+                    found.unfenced(),
+                    found.controllerId()));
+  }
+
+  private static TopicDescribed authorized(TopicDescribed found) {
+    if (found.error() != ErrorCode.NONE) {
+      throw new TopicFailure(found.error(), found.topic(), TopicFailure.NOT_AUTHORIZED);
+    }
+    return found;
+  }
+}

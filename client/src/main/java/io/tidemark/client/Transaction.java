@@ -1,0 +1,189 @@
+package io.tidemark.client;
+
+import io.tidemark.client.core.OutgoingRecord;
+import io.tidemark.client.internal.SendQueue;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TransactionalProducer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Collects the records and offsets of one transaction; see {@link Producer#transact}. Thread-safe.
+ */
+public final class Transaction<K, V> {
+  /** Consecutive records of one topic. */
+  private record Held(Producer.Topic topic, List<OutgoingRecord> records) {}
+
+  private final Producer<K, V> producer;
+  private final Set<Producer.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
+      new IdentityHashMap<>();
+  private final AtomicReference<Throwable> failure = new AtomicReference<>();
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+
+  /** The records that wait for the end of the previous transaction; null after it. */
+  private List<Held> held = new ArrayList<>();
+
+  /** Null unless the transaction has begun. */
+  private TransactionalProducer identity;
+
+  private long sent;
+  private boolean open = true;
+
+  Transaction(Producer<K, V> producer) {
+    this.producer = producer;
+  }
+
+  /**
+   * Adds a record. The stage says where it is stored, not that it is committed; you need not wait
+   * for it.
+   */
+  public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
+    PendingSend result = new PendingSend();
+    send(record, result);
+    return result;
+  }
+
+  /** Like {@link #send(ProducerRecord)}, with a callback for very high rates. */
+  public void send(ProducerRecord<K, V> record, SendCallback callback) {
+    RuntimeException refusal =
+        producer.offer(record, counting(Objects.requireNonNull(callback, "callback")), this);
+    if (refusal != null) {
+      fail(refusal);
+      producer.refuse(callback, refusal);
+    }
+  }
+
+  /**
+   * Commits the offset of a consumed record with this transaction. If the transaction is not
+   * committed, the record's source fails, so that its restart reads the record again.
+   *
+   * <p>Call it first in the body. If the body throws before this call, the source continues, and a
+   * later commit skips the record.
+   *
+   * @throws IllegalStateException when the transaction's body has ended
+   */
+  public synchronized void sendOffset(Transactional.PartitionOffset offset) {
+    requireOpen();
+    CommittedOffset next = offset.read.next();
+    offsets
+        .computeIfAbsent(offset.read.consumer(), it -> new HashMap<>())
+        .merge(next.partition(), next, CommittedOffset::further);
+  }
+
+  private void requireOpen() {
+    if (!open) {
+      throw new IllegalStateException(
+          "the body of this transaction has ended; use transactAsync to send later");
+    }
+  }
+
+  SendCallback counting(SendCallback callback) {
+    return (written, failed) -> {
+      if (failed == null) {
+        acknowledged.incrementAndGet();
+      } else {
+        fail(failed);
+      }
+      callback.onCompletion(written, failed);
+    };
+  }
+
+  void fail(Throwable reason) {
+    failure.compareAndSet(null, reason);
+  }
+
+  synchronized void add(Producer.Topic topic, OutgoingRecord record) {
+    requireOpen();
+    if (held != null) {
+      if (held.isEmpty() || held.get(held.size() - 1).topic() != topic) {
+        held.add(new Held(topic, new ArrayList<>()));
+      }
+      held.get(held.size() - 1).records().add(record);
+    } else {
+      pass(topic, record);
+    }
+  }
+
+  private void pass(Producer.Topic topic, OutgoingRecord record) {
+    if (failure.get() != null) {
+      producer.drop(record, failure.get());
+      return;
+    }
+    if (topics.add(topic)) {
+      topic.add(new SendQueue.Begin(identity));
+    }
+    sent++;
+    topic.add(record);
+  }
+
+  /** The body has ended, with this exception or with null. */
+  void close(Throwable thrown) {
+    fail(thrown);
+    synchronized (this) {
+      open = false;
+    }
+    closed.complete(null);
+  }
+
+  /**
+   * Writes the records. Completes when the body has ended and all of them have a result.
+   *
+   * @param begun null when the transaction has failed instead
+   */
+  CompletionStage<Void> write(TransactionalProducer begun) {
+    synchronized (this) {
+      List<Held> waiting = held;
+      identity = begun;
+      held = null;
+      waiting.forEach(each -> each.records().forEach(record -> pass(each.topic(), record)));
+    }
+    return closed.thenCompose(
+        done ->
+            CompletableFuture.allOf(
+                topics.stream().map(Producer::flush).toArray(CompletableFuture[]::new)));
+  }
+
+  /** Null when the written transaction may be committed. */
+  Throwable failure() {
+    if (acknowledged.get() < sent) {
+      fail(new IllegalStateException("the producer has ended"));
+    }
+    if (offsets.keySet().stream().anyMatch(it -> it.membership().abandoned().get())) {
+      fail(
+          new IllegalStateException(
+              "an earlier transaction with offsets of the same source was not committed"));
+    }
+    return failure.get();
+  }
+
+  boolean hasRecords() {
+    return sent > 0;
+  }
+
+  List<GroupRequest.CommitOffsets> commits() {
+    return offsets.entrySet().stream()
+        .map(it -> it.getKey().membership().identity().with(List.copyOf(it.getValue().values())))
+        .toList();
+  }
+
+  /** Tells the sources of its offsets how it ended. */
+  TransactionResult ended(TransactionResult result) {
+    offsets.forEach(
+        (consumer, read) -> consumer.transactionEnded(List.copyOf(read.values()), result));
+    return result;
+  }
+}

@@ -1,0 +1,187 @@
+package io.tidemark.client;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.client.core.TransactionCore;
+import io.tidemark.client.core.TransactionEffect;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.ReplicaRefs;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+
+/** The actor that runs {@link TransactionCore}. */
+final class TransactionActor extends AbstractBehavior<TransactionActor.Command> {
+  sealed interface Command extends DeadLetterSuppression {}
+
+  /** Begins or ends a transaction. There is one call at a time. */
+  record Call(
+      BiFunction<TransactionCore, Long, List<TransactionEffect>> input,
+      CompletableFuture<TransactionEffect> result)
+      implements Command {}
+
+  record Close() implements Command {}
+
+  private record Described(TopicDescribed topic) implements Command {}
+
+  private record Located(ReplicaMessage.Located located) implements Command {}
+
+  private record Answered(long requestId, Response response) implements Command {}
+
+  private record Tick() implements Command {}
+
+  private static final Duration TICK = Duration.ofMillis(50);
+
+  private final TimerScheduler<Command> timers;
+  private final CompletableFuture<Void> stopped;
+  private final ClusterNodes nodes;
+  private final TransactionCore core;
+  private final ReplicaRefs replicas;
+  private final ActorRef<TopicDescribed> descriptions;
+  private final ActorRef<ReplicaMessage.Reply> replies;
+  private final ActorRef<GroupAnswered> groupAnswers;
+  private final Map<Integer, String> brokers = new HashMap<>();
+  private final long origin = System.nanoTime();
+  private CompletableFuture<TransactionEffect> result;
+  private boolean ticking;
+
+  private TransactionActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      ProducerSettings<?, ?> settings,
+      CompletableFuture<Void> stopped) {
+    super(context);
+    this.timers = timers;
+    this.stopped = stopped;
+    this.nodes = settings.client().nodes();
+    TransactionalProducer unknown =
+        new TransactionalProducer(settings.transactionalId(), -1, (short) -1, false);
+    String owner =
+        "the producer in process %d of %s"
+            .formatted(ProcessHandle.current().pid(), context.getSystem().address());
+    this.core =
+        new TransactionCore(
+            new TransactionRequest.InitProducer(
+                unknown, settings.transactionTimeoutMs(), UUID.randomUUID(), owner),
+            settings.core());
+    this.replicas =
+        new ReplicaRefs(
+            nodes,
+            DataChannels.get(context.getSystem()),
+            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+    this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
+    this.replies =
+        context.messageAdapter(
+            ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
+    this.groupAnswers =
+        context.messageAdapter(
+            GroupAnswered.class, it -> new Answered(it.requestId(), it.response()));
+    onTick(new Tick());
+  }
+
+  static Behavior<Command> create(
+      ProducerSettings<?, ?> settings, CompletableFuture<Void> stopped) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> new TransactionActor(context, timers, settings, stopped)));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Call.class, this::onCall)
+        .onMessage(
+            Answered.class, it -> perform(core.answered(it.requestId(), it.response(), now())))
+        .onMessage(Tick.class, this::onTick)
+        .onMessage(Described.class, this::onDescribed)
+        .onMessage(Located.class, this::onLocated)
+        .onMessage(Close.class, close -> Behaviors.stopped())
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<Command> onCall(Call call) {
+    result = call.result();
+    return perform(call.input().apply(core, now()));
+  }
+
+  private Behavior<Command> onTick(Tick tick) {
+    ticking = false;
+    replicas.findWaiting();
+    return perform(core.timePassed(now()));
+  }
+
+  private Behavior<Command> onDescribed(Described described) {
+    TopicDescribed topic = described.topic();
+    brokers.putAll(topic.brokers());
+    if (TopicName.TRANSACTIONS.equals(topic.topic())) {
+      replicas.described(topic);
+    }
+    return perform(core.described(topic.topic(), topic.topicId(), topic.partitions(), now()));
+  }
+
+  private Behavior<Command> onLocated(Located found) {
+    replicas.located(found.located());
+    return this;
+  }
+
+  private Behavior<Command> onPostStop(PostStop signal) {
+    stopped.complete(null);
+    return this;
+  }
+
+  private Behavior<Command> perform(List<TransactionEffect> effects) {
+    effects.forEach(this::perform);
+    if (!ticking && !core.isIdle()) {
+      ticking = true;
+      timers.startSingleTimer(new Tick(), TICK);
+    }
+    return this;
+  }
+
+  private void perform(TransactionEffect effect) {
+    if (effect instanceof TransactionEffect.AskCoordinator ask) {
+      replicas.send(
+          ask.broker(),
+          ask.request().partition(),
+          new ReplicaMessage.Ask(ask.requestId(), ask.request(), replies));
+    } else if (effect instanceof TransactionEffect.AskGroup ask) {
+      nodes.tell(
+          brokers.get(ask.broker()),
+          new BrokerMessage.AskGroup(ask.requestId(), ask.request(), groupAnswers));
+    } else if (effect instanceof TransactionEffect.AskTopic ask) {
+      nodes.describe(ask.topic(), descriptions);
+    } else if (effect instanceof TransactionEffect.ForgetReplica forget) {
+      replicas.forget(forget.broker(), forget.partition());
+    } else if (effect instanceof TransactionEffect.Result) {
+      result.complete(effect);
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+}

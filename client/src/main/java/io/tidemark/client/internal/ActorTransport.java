@@ -1,0 +1,69 @@
+package io.tidemark.client.internal;
+
+import akka.actor.ActorIdentity;
+import akka.actor.ActorSelection;
+import akka.actor.Identify;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.wire.BrokerActors;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Reaches brokers through the actor system's transport, as nodes do. */
+public final class ActorTransport implements BrokerTransport {
+  private static final String ABSENT = "no broker runs at %s; its node may be starting or stopping";
+
+  private final BrokerActors brokers;
+
+  public ActorTransport(ActorSystem<?> system) {
+    this.brokers = new BrokerActors(system);
+  }
+
+  @Override
+  public void tell(String address, BrokerMessage message) {
+    brokers.tell(address, message);
+  }
+
+  @Override
+  public <T> CompletionStage<Object> ask(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+    ActorSelection broker = brokers.at(address);
+    // First, because the broker may start between the two messages.
+    CompletableFuture<Object> absence = absence(broker, address, patience);
+    CompletionStage<Object> answer =
+        Patterns.askWithReplyTo(
+            broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), patience);
+    return CompletableFuture.anyOf(answer.toCompletableFuture(), absence);
+  }
+
+  @Override
+  public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
+    return false;
+  }
+
+  /**
+   * Fails when no broker runs at the address, for example because its node is still starting. The
+   * request is then lost, and waiting for an answer is useless. Otherwise the future never
+   * completes.
+   */
+  private static CompletableFuture<Object> absence(
+      ActorSelection broker, String address, Duration patience) {
+    CompletableFuture<Object> absence = new CompletableFuture<>();
+    Patterns.ask(broker, new Identify(address), patience)
+        .thenAccept(
+            found -> {
+              if (((ActorIdentity) found).getActorRef().isEmpty()) {
+                absence.completeExceptionally(
+                    new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, ABSENT.formatted(address)));
+              }
+            });
+    return absence;
+  }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.client.internal;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.channel.BrokerConnection;
+import io.tidemark.channel.Connections;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.ClientMessages;
+import io.tidemark.wire.ReplicaMessage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Reaches brokers through their client ports, with one connection to each. Thread-safe. */
+public final class ClientPortTransport implements BrokerTransport {
+  /** After a connection has ended, requests fail for this long before the next one is opened. */
+  private static final long RECONNECT_NANOS = 100_000_000;
+
+  private final Connections connections;
+  private final Executor blocking;
+  private final Executor answers;
+  private final PendingAsks pending = new PendingAsks();
+  private final Map<String, BrokerConnection> brokers = new ConcurrentHashMap<>();
+
+  public ClientPortTransport(ActorSystem<?> system) {
+    this.connections = Connections.get(system);
+    this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+    this.answers = system.executionContext();
+  }
+
+  @Override
+  public void tell(String address, BrokerMessage message) {
+    to(address)
+        .ask(message)
+        .thenAccept(answer -> ClientMessages.kindOf(message).reply(message, answer));
+  }
+
+  /** Completes on another thread, because the application's code must not stop the connections. */
+  @Override
+  public <T> CompletionStage<Object> ask(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+    return to(address)
+        .ask(question.apply(null))
+        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS)
+        .handleAsync(
+            (answer, failure) -> {
+              if (failure instanceof IOException) {
+                throw new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, lost(address, failure));
+              } else if (failure != null) {
+                throw new CompletionException(failure);
+              }
+              return answer;
+            },
+            answers);
+  }
+
+  /** A lost connection answers at once, so that the retry need not wait for a timeout. */
+  @Override
+  public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
+    boolean mayRetry = !(ask.request() instanceof ProduceRequest it && it.acks() == Acks.NONE);
+    pending
+        .ask(to(address), ask)
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null) {
+                ReplicaResponse response = ((ReplicaMessage.Reply) reply).response();
+                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response));
+              } else if (mayRetry) {
+                ReplicaResponse refusal =
+                    ask.request().refused(ErrorCode.REQUEST_TIMED_OUT, lost(address, failure));
+                ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
+              }
+            });
+    return true;
+  }
+
+  private static String lost(String address, Throwable failure) {
+    return "no connection to the broker at %s: %s".formatted(address, failure.getMessage());
+  }
+
+  private BrokerConnection to(String address) {
+    BrokerConnection known = brokers.get(address);
+    if (known != null && !known.hasFailedFor(RECONNECT_NANOS)) {
+      return known;
+    }
+    brokers.values().removeIf(it -> it.hasFailedFor(RECONNECT_NANOS));
+    return brokers.computeIfAbsent(address, this::connect);
+  }
+
+  private BrokerConnection connect(String address) {
+    int colon = address.lastIndexOf(':');
+    int port = Integer.parseInt(address.substring(colon + 1));
+    BrokerConnection connection = new BrokerConnection();
+    blocking.execute(() -> connection.connect(connections, address.substring(0, colon), port));
+    return connection;
+  }
+}

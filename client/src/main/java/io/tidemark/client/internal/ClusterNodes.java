@@ -1,0 +1,164 @@
+package io.tidemark.client.internal;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.BrokerMessage.TopicsListed;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/** The addresses of a cluster's brokers, and how clients on any node send them requests. */
+public final class ClusterNodes {
+
+  /** How long other brokers are preferred to one that did not answer. */
+  private static final long SILENCE_NANOS = 10_000_000_000L;
+
+  /** Long enough for any broker that can answer. */
+  private static final Duration DESCRIBE = Duration.ofSeconds(2);
+
+  private static final String NOT_READY =
+      "the broker at %s has found no controller since it started; check that most controller quorum voters run";
+
+  private final BrokerTransport transport;
+
+  private final List<String> bootstrap;
+  private final AtomicInteger next = new AtomicInteger();
+  private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
+  private final SeenEpochs epochs = new SeenEpochs();
+  private final SharedLookUps shared = new SharedLookUps();
+
+  /**
+   * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
+   * use {@link TidemarkClient#connect}.
+   *
+   * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
+   */
+  public ClusterNodes(ActorSystem<?> system, List<String> bootstrap) {
+    this(new ActorTransport(system), bootstrap);
+  }
+
+  public ClusterNodes(BrokerTransport transport, List<String> bootstrap) {
+    if (bootstrap.isEmpty()) {
+      throw new IllegalArgumentException("no broker address given; set at least one");
+    }
+    this.transport = transport;
+    this.bootstrap = List.copyOf(bootstrap);
+  }
+
+  /** Sends to one of the known brokers, in turn. */
+  public void tellAny(BrokerMessage message) {
+    tell(nextAddress(), message);
+  }
+
+  /**
+   * Sends to the broker at this address, which need not be a known broker.
+   *
+   * @param address {@code host:port}
+   */
+  public void tell(String address, BrokerMessage message) {
+    transport.tell(address, message);
+  }
+
+  BrokerTransport transport() {
+    return transport;
+  }
+
+  /**
+   * Asks one broker after the other until one can describe the topic. Sends no reply when none can.
+   */
+  public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
+    lookUp(topic, bootstrap.size()).thenAccept(replyTo::tell);
+  }
+
+  /** Like {@link #describe}, but the answer may be that of a look-up that began a moment ago. */
+  public void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
+    shared
+        .get(topic, System.nanoTime(), () -> lookUp(topic, bootstrap.size()))
+        .thenAccept(replyTo::tell);
+  }
+
+  private CompletionStage<TopicDescribed> lookUp(String topic, int brokers) {
+    CompletionStage<TopicDescribed> found =
+        askAny(TopicDescribed.class, asker -> new DescribeTopic(topic, asker), DESCRIBE);
+    return brokers > 1 ? found.exceptionallyCompose(failure -> lookUp(topic, brokers - 1)) : found;
+  }
+
+  public <T> CompletionStage<T> askAny(
+      Class<T> answer, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+    return ask(nextAddress(), answer, question, patience);
+  }
+
+  public <T> CompletionStage<T> ask(
+      String address,
+      Class<T> answer,
+      Function<ActorRef<T>, BrokerMessage> question,
+      Duration patience) {
+    return transport
+        .ask(address, question, patience)
+        .handle(
+            (answered, failure) -> {
+              if (Asking.cause(failure) instanceof TimeoutException) {
+                silentSince.put(address, System.nanoTime());
+                return CompletableFuture.<T>failedFuture(
+                    new Unanswered(
+                        ErrorCode.REQUEST_TIMED_OUT,
+                        "the broker at %s did not answer within %s; check that it runs and can be reached"
+                            .formatted(address, patience)));
+              }
+              if (failure == null) {
+                silentSince.remove(address);
+              } else {
+                silentSince.put(address, System.nanoTime());
+              }
+              if (isNotReady(answered)) {
+                return CompletableFuture.<T>failedFuture(
+                    new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY.formatted(address)));
+              }
+              return failure == null
+                  ? CompletableFuture.completedFuture(answer.cast(answered))
+                  : CompletableFuture.<T>failedFuture(failure);
+            })
+        .thenCompose(Function.identity());
+  }
+
+  private static boolean isNotReady(Object answered) {
+    return answered instanceof TopicDescribed topic && topic.error().isRetriable()
+        || answered instanceof TopicsListed topics && topics.error() != ErrorCode.NONE;
+  }
+
+  public List<String> bootstrap() {
+    return bootstrap;
+  }
+
+  public SeenEpochs epochs() {
+    return epochs;
+  }
+
+  /** Skips brokers that recently did not answer, unless that applies to all. */
+  private String nextAddress() {
+    long now = System.nanoTime();
+    silentSince.values().removeIf(since -> now - since >= SILENCE_NANOS);
+    for (int i = 0; i < bootstrap.size(); i++) {
+      String address = turn();
+      if (!silentSince.containsKey(address)) {
+        return address;
+      }
+    }
+    return turn();
+  }
+
+  private String turn() {
+    return bootstrap.get(Math.floorMod(next.getAndIncrement(), bootstrap.size()));
+  }
+}

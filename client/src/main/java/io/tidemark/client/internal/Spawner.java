@@ -1,0 +1,70 @@
+package io.tidemark.client.internal;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/**
+ * Spawns a client's actors. Thread-safe.
+ *
+ * <p>It uses no ask timeout, because a long pause of the JVM would then fail a healthy consumer.
+ * Spawning fails only when the actor system terminates.
+ */
+public final class Spawner {
+  private record Spawn<T>(Behavior<T> behavior, CompletableFuture<ActorRef<T>> started) {
+    void in(ActorContext<?> context) {
+      started.complete(context.spawnAnonymous(behavior));
+    }
+  }
+
+  private final String systemName;
+  private final ActorRef<Spawn<?>> parent;
+  private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasEnded;
+
+  public Spawner(ActorSystem<?> system, String name) {
+    this.systemName = system.name();
+    Behavior<Spawn<?>> behavior =
+        Behaviors.receive(
+            (context, spawn) -> {
+              spawn.in(context);
+              return Behaviors.same();
+            },
+            (context, signal) -> {
+              if (signal instanceof PostStop) {
+                hasEnded = true;
+                pending.forEach(this::fail);
+              }
+              return Behaviors.same();
+            });
+    this.parent = system.systemActorOf(behavior, name, Props.empty());
+  }
+
+  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
+    CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
+    pending.add(started);
+    started.whenComplete((actor, failure) -> pending.remove(started));
+    if (hasEnded) {
+      fail(started);
+    } else {
+      parent.tell(new Spawn<>(behavior, started));
+    }
+    // On another thread, because the application's code must not block the parent.
+    return started.thenApplyAsync(Function.identity());
+  }
+
+  private void fail(CompletableFuture<?> start) {
+    start.completeExceptionally(
+        new IllegalStateException(
+            "actor system '%s' is terminated or shutting down".formatted(systemName)));
+  }
+}

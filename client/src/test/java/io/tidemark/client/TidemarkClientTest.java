@@ -1,0 +1,420 @@
+package io.tidemark.client;
+
+import static io.tidemark.client.ScriptedBroker.TOPIC;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import io.tidemark.client.internal.ActorTransport;
+import io.tidemark.client.internal.BrokerTransport;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.SharedLookUps;
+import io.tidemark.client.internal.Unanswered;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.ListOffsetsRequest.Position;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.AskController;
+import io.tidemark.wire.BrokerMessage.AskGroup;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.wire.BrokerMessage.ListTopics;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.BrokerMessage.TopicsListed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class TidemarkClientTest {
+  /** Where nobody listens. */
+  private static final String NOBODY = "127.0.0.1:1";
+
+  /** Longer than {@link #get} waits. */
+  private static final Duration PATIENT = Duration.ofMinutes(10);
+
+  private static ActorTestKit kit;
+  private static ScriptedBroker broker;
+  private static TidemarkClient client;
+
+  @BeforeAll
+  static void start() {
+    kit = ActorTestKit.create("client", FakeBroker.config("tidemark.client.api-timeout = 300 ms"));
+    broker = new ScriptedBroker(kit.system());
+    client = clientOf(broker.address());
+  }
+
+  @AfterAll
+  static void stop() {
+    kit.shutdownTestKit();
+  }
+
+  @BeforeEach
+  void reset() {
+    broker.leaderEpoch = 1;
+    broker.notReady.set(0);
+    broker.answering(message -> {});
+  }
+
+  private static TidemarkClient clientOf(String... addresses) {
+    return new TidemarkClient(kit.system(), new ClusterNodes(kit.system(), List.of(addresses)));
+  }
+
+  private static <T> T get(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+  }
+
+  private static <T extends Throwable> T failureOf(Class<T> type, CompletionStage<?> stage) {
+    return assertInstanceOf(
+        type, assertThrows(ExecutionException.class, () -> get(stage)).getCause());
+  }
+
+  private static void assertTells(Throwable failure, String... parts) {
+    for (String part : parts) {
+      assertTrue(failure.getMessage().contains(part), failure.getMessage());
+    }
+  }
+
+  @Test
+  void a_producer_warns_of_a_missing_topic() {
+    var producer =
+        Producer.create(
+            ProducerSettings.create(client, Serializer.string(), Serializer.string())
+                .withDeliveryTimeout(Duration.ofSeconds(6)));
+    LoggingTestKit.warn("topic 'missing': this topic does not exist")
+        .expect(
+            client.system(),
+            () ->
+                failureOf(
+                    ProducerFailure.class,
+                    producer.send(new ProducerRecord<>("missing", "key", "value"))));
+    producer.close();
+  }
+
+  @Test
+  void a_reader_of_a_missing_topic_fails_when_its_time_is_over() throws Exception {
+    PartitionReader reader = get(client.reader("missing", 0));
+
+    for (CompletionStage<?> asked :
+        List.of(
+            reader.latest(),
+            reader.earliest(),
+            reader.firstSince(Instant.EPOCH),
+            reader.fetch(0),
+            reader.deleteBefore(-1))) {
+      ReadFailure failure = failureOf(ReadFailure.class, asked);
+      assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failure.error());
+      assertTells(failure, "missing-0", "PT0.3S", "create it");
+    }
+    reader.close();
+  }
+
+  @Test
+  void a_reader_of_a_replica_that_is_not_there_tells_who_has_one() throws Exception {
+    PartitionReader reader = get(client.replicaReader(TOPIC, 0, 9));
+
+    assertTells(failureOf(ReadFailure.class, reader.fetch(3)), "broker 9", "[1]");
+    assertEquals(8, get(reader.latest()));
+    reader.close();
+  }
+
+  @Test
+  void a_question_to_a_node_whose_broker_does_not_run_fails_before_its_time_is_over() {
+    ActorTestKit starting = ActorTestKit.create("client", FakeBroker.config(""));
+    try {
+      String address = "127.0.0.1:" + starting.system().address().getPort().orElseThrow();
+      ClusterNodes nodes = new ClusterNodes(starting.system(), List.of(address));
+
+      CompletionStage<?> answer =
+          nodes.askAny(TopicDescribed.class, replyTo -> new DescribeTopic(null, replyTo), PATIENT);
+
+      Unanswered failure = failureOf(Unanswered.class, answer);
+      assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
+      assertTells(failure, address);
+    } finally {
+      starting.shutdownTestKit();
+    }
+  }
+
+  @Test
+  void a_time_without_a_timestamp_fails_its_stage() throws Exception {
+    PartitionReader reader = get(client.reader(TOPIC, 0));
+
+    for (Instant time : List.of(Instant.MIN, Instant.MAX)) {
+      assertTells(
+          failureOf(IllegalArgumentException.class, reader.firstSince(time)), time.toString());
+    }
+    reader.close();
+  }
+
+  @Test
+  void a_leader_that_one_reader_knows_to_be_deposed_is_believed_by_no_other() throws Exception {
+    TidemarkClient fresh = clientOf(broker.address());
+    broker.leaderEpoch = 5;
+    assertEquals(8, get(get(fresh.reader(TOPIC, 0)).latest()));
+
+    broker.leaderEpoch = 4;
+    PartitionReader next = get(fresh.reader(TOPIC, 0));
+
+    for (CompletionStage<?> asked :
+        List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3))) {
+      ReadFailure failure = failureOf(ReadFailure.class, asked);
+      assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
+      assertTells(failure, "epoch 5", "epoch 4");
+    }
+  }
+
+  @Test
+  void a_reader_in_use_also_learns_from_others_that_its_leader_is_deposed() throws Exception {
+    TidemarkClient fresh = clientOf(broker.address());
+    PartitionReader first = get(fresh.reader(TOPIC, 0));
+    assertEquals(8, get(first.latest()));
+    broker.leaderEpoch = 5;
+    assertEquals(8, get(get(fresh.reader(TOPIC, 0)).latest()));
+
+    broker.leaderEpoch = 1;
+
+    assertEquals(
+        ErrorCode.UNKNOWN_LEADER_EPOCH, failureOf(ReadFailure.class, first.latest()).error());
+  }
+
+  @Test
+  void idle_readers_of_a_topic_share_their_look_ups() throws Exception {
+    AtomicInteger asks = new AtomicInteger();
+    ClusterNodes nodes = new ClusterNodes(counting(asks), List.of(broker.address()));
+    List<ActorRef<ReaderActor.Command>> readers = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      var source = new ReaderActor.Source(-1, "");
+      var setup = new ReaderActor.Setup(TOPIC, 0, source, nodes, new CompletableFuture<>());
+      readers.add(kit.spawn(ReaderActor.create(setup)));
+      CompletableFuture<Long> found = new CompletableFuture<>();
+      readers.get(i).tell(new ReaderActor.Find(Position.LATEST, -1, null, found));
+      get(found);
+    }
+    asks.set(0);
+    long began = System.nanoTime();
+
+    List<CompletableFuture<ReaderActor.Served>> reads = new ArrayList<>();
+    for (var reader : readers) {
+      CompletableFuture<ReaderActor.Served> read = new CompletableFuture<>();
+      reader.tell(new ReaderActor.Read(8, -1, 100, Duration.ofMillis(400), read));
+      reads.add(read);
+    }
+    reads.forEach(read -> failureOf(ReadFailure.class, read));
+
+    long allowed = 1 + (System.nanoTime() - began) / SharedLookUps.SHARED_NANOS;
+    assertTrue(asks.get() <= allowed, asks + " look-ups, allowed: " + allowed);
+    readers.forEach(kit::stop);
+  }
+
+  private static BrokerTransport counting(AtomicInteger asks) {
+    BrokerTransport real = new ActorTransport(kit.system());
+    return new BrokerTransport() {
+      @Override
+      public <T> CompletionStage<Object> ask(
+          String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+        asks.incrementAndGet();
+        return real.ask(address, question, patience);
+      }
+
+      @Override
+      public void tell(String address, BrokerMessage message) {
+        real.tell(address, message);
+      }
+
+      @Override
+      public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
+        return real.tellReplica(address, ask);
+      }
+    };
+  }
+
+  @Test
+  void two_calls_of_a_reader_at_once_are_both_answered() throws Exception {
+    PartitionReader reader = get(client.reader(TOPIC, 0));
+
+    CompletionStage<Long> earliest = reader.earliest();
+    CompletionStage<Long> latest = reader.latest();
+
+    assertEquals(3, get(earliest));
+    assertEquals(8, get(latest));
+    reader.close();
+  }
+
+  @Test
+  void a_closed_reader_fails_what_it_was_and_is_asked() throws Exception {
+    PartitionReader reader =
+        get(
+            client.patientReader(
+                new TopicPartition("missing", 0),
+                ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())));
+    CompletionStage<Long> before = reader.latest();
+
+    reader.close();
+
+    assertTells(failureOf(IllegalStateException.class, before), "missing-0");
+    assertTells(failureOf(IllegalStateException.class, reader.earliest()), "closed");
+  }
+
+  @Test
+  void another_broker_is_asked_when_one_does_not_answer() throws Exception {
+    assertEquals(1, get(clientOf(NOBODY, broker.address()).describeTopic(TOPIC)).controllerId());
+  }
+
+  @Test
+  void that_nobody_answers_is_not_told_as_a_missing_topic() {
+    TidemarkClient lonely = clientOf(NOBODY);
+
+    TopicFailure described = failureOf(TopicFailure.class, lonely.describeTopic(TOPIC));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, described.error());
+    assertTells(described, "topic 'orders'", NOBODY, "PT0.3S");
+    assertTells(
+        failureOf(TopicFailure.class, lonely.createTopic(TOPIC, 1, 1, Map.of())),
+        NOBODY,
+        "it is unknown whether this CreateTopic was done");
+    assertTells(failureOf(GroupFailure.class, lonely.admin().describeGroup("billing")), NOBODY);
+    assertTells(
+        failureOf(TopicFailure.class, lonely.describeTopic(null)),
+        "REQUEST_TIMED_OUT: the cluster");
+  }
+
+  @Test
+  void a_broker_that_has_just_started_is_passed_over_for_one_that_knows_the_cluster() {
+    TestProbe<TopicDescribed> asker = kit.createTestProbe();
+    ClusterNodes nodes =
+        new ClusterNodes(kit.system(), List.of(broker.address(), broker.address()));
+    broker.notReady.set(1);
+
+    nodes.describe(TOPIC, asker.getRef());
+
+    assertEquals(ErrorCode.NONE, asker.receiveMessage().error());
+  }
+
+  @Test
+  void a_cluster_whose_brokers_have_all_just_started_is_not_believed_about_topics() {
+    broker.notReady.set(Integer.MAX_VALUE);
+
+    TopicFailure failure = failureOf(TopicFailure.class, client.describeTopic(TOPIC));
+
+    assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
+  }
+
+  @Test
+  void a_replica_that_is_not_described_is_told_with_its_broker() throws Exception {
+    TopicDescription topic = get(client.describeTopic(TOPIC));
+
+    assertTells(
+        failureOf(TopicFailure.class, client.admin().describeReplica(topic, 0, ScriptedBroker.ID)),
+        "broker 1",
+        "partition 0",
+        broker.address());
+  }
+
+  @Test
+  void topics_are_listed_over_several_answers() throws Exception {
+    Map<String, UUID> all = new HashMap<>();
+    IntStream.range(0, 2 * TopicsListed.MAX_TOPICS + 5)
+        .forEach(i -> all.put("topic-" + i, new UUID(0, i)));
+    broker.answering(
+        message -> {
+          if (message instanceof ListTopics list) {
+            Map<String, UUID> page = new HashMap<>();
+            all.keySet().stream()
+                .filter(name -> name.compareTo(list.after()) > 0)
+                .sorted()
+                .limit(TopicsListed.MAX_TOPICS)
+                .forEach(name -> page.put(name, all.get(name)));
+            list.replyTo().tell(new TopicsListed(ErrorCode.NONE, page));
+          }
+        });
+
+    assertEquals(all, get(client.admin().listTopics()));
+  }
+
+  @Test
+  void what_the_controller_says_of_a_topic_names_it_once() {
+    broker.answering(
+        message -> {
+          if (message instanceof AskController ask) {
+            ask.replyTo()
+                .tell(
+                    new ControllerAnswered(
+                        ask.requestId(),
+                        new ControllerResponse.Failed(
+                            ErrorCode.TOPIC_ALREADY_EXISTS, "topic 'orders' exists")));
+          }
+        });
+
+    assertEquals(
+        "TOPIC_ALREADY_EXISTS: topic 'orders' exists",
+        failureOf(TopicFailure.class, client.createTopic(TOPIC, 1, 1, Map.of())).getMessage());
+  }
+
+  @Test
+  void a_coordinator_that_still_reads_its_log_is_asked_again() throws Exception {
+    AtomicInteger asked = new AtomicInteger();
+    broker.answering(
+        message -> {
+          if (message instanceof ListTopics list) {
+            list.replyTo().tell(new TopicsListed(ErrorCode.NONE, Map.of()));
+          } else if (message instanceof AskGroup ask
+              && ask.request() instanceof GroupRequest.DescribeGroup) {
+            ask.replyTo()
+                .tell(
+                    new GroupAnswered(
+                        ask.requestId(),
+                        ask.request().refused(ErrorCode.GROUP_ID_NOT_FOUND, "none")));
+          } else if (message instanceof AskGroup ask) {
+            boolean isLoading = asked.incrementAndGet() == 1;
+            ask.replyTo()
+                .tell(
+                    new GroupAnswered(
+                        ask.requestId(),
+                        isLoading
+                            ? new GroupResponse.Failed(
+                                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "reads")
+                            : new GroupResponse.OffsetsFetched(
+                                ErrorCode.NONE, List.of(), List.of())));
+          }
+        });
+
+    assertEquals(Map.of(), get(client.admin().describeGroup("billing")).partitions());
+    assertEquals(2, asked.get());
+  }
+
+  @Test
+  void a_client_whose_actor_system_has_ended_says_so() {
+    ActorTestKit ended = ActorTestKit.create("ended", FakeBroker.config(""));
+    TidemarkClient late =
+        new TidemarkClient(
+            ended.system(), new ClusterNodes(ended.system(), List.of(broker.address())));
+    ended.shutdownTestKit();
+
+    assertTells(failureOf(IllegalStateException.class, late.reader(TOPIC, 0)), "'ended'");
+  }
+}

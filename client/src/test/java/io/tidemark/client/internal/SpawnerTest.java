@@ -1,0 +1,64 @@
+package io.tidemark.client.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.ManualTime;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.TidemarkClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class SpawnerTest {
+  private static final String ONE_THREAD =
+      """
+      akka.actor.default-dispatcher {
+        executor = thread-pool-executor
+        thread-pool-executor.fixed-pool-size = 1
+      }
+      """;
+
+  private final ActorTestKit kit =
+      ActorTestKit.create(ConfigFactory.parseString(ONE_THREAD).withFallback(ManualTime.config()));
+  private final TidemarkClient client =
+      TidemarkClient.connect(kit.system(), List.of("127.0.0.1:1"));
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private CompletableFuture<?> spawn() {
+    return client.spawn(Behaviors.empty()).toCompletableFuture();
+  }
+
+  @Test
+  void a_pause_of_the_process_does_not_fail_a_start() throws Exception {
+    Semaphore pause = new Semaphore(0);
+    kit.system().executionContext().execute(pause::acquireUninterruptibly);
+    CompletableFuture<?> started = spawn();
+
+    ManualTime.get(kit.system()).timePasses(Duration.ofSeconds(10));
+    pause.release();
+
+    assertNotNull(started.get(30, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void a_start_fails_when_the_actor_system_has_ended() {
+    kit.shutdownTestKit();
+
+    var failure = assertThrows(ExecutionException.class, () -> spawn().get(30, TimeUnit.SECONDS));
+
+    assertEquals(IllegalStateException.class, failure.getCause().getClass());
+  }
+}

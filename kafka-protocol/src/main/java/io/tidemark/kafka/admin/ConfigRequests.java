@@ -1,0 +1,231 @@
+package io.tidemark.kafka.admin;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.kafka.common.ControllerCalls;
+import io.tidemark.kafka.common.KafkaSettings;
+import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.security.Caller;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
+
+/** Describes and changes settings. Those of brokers are read-only. */
+public final class ConfigRequests {
+  private static final byte TOPIC = ConfigResource.Type.TOPIC.id();
+  private static final String ONLY_TOPICS =
+      "only the settings of topics can be changed at run time; change others in the nodes' configuration";
+
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final KafkaSettings settings;
+  private final ControllerCalls controller;
+
+  public ConfigRequests(int brokerId, BrokerApi broker, KafkaSettings settings) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.settings = settings;
+    this.controller = new ControllerCalls(broker);
+  }
+
+  public void describe(
+      DescribeConfigsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    var response = new DescribeConfigsResponseData();
+    for (DescribeConfigsResource asked : new LinkedHashSet<>(request.data().resources())) {
+      DescribeConfigsResult result = describe(asked, caller);
+      if (asked.configurationKeys() != null && !asked.configurationKeys().isEmpty()) {
+        result.configs().removeIf(it -> !asked.configurationKeys().contains(it.name()));
+      }
+      if (!request.data().includeSynonyms()) {
+        result.configs().forEach(it -> it.setSynonyms(List.of()));
+      }
+      response.results().add(result);
+    }
+    answer.accept(new DescribeConfigsResponse(response));
+  }
+
+  private DescribeConfigsResult describe(DescribeConfigsResource asked, Caller caller) {
+    String name = asked.resourceName();
+    var result =
+        new DescribeConfigsResult()
+            .setResourceType(asked.resourceType())
+            .setResourceName(name)
+            .setErrorMessage(null);
+    Access access =
+        asked.resourceType() == TOPIC
+            ? Access.topic(Operation.DESCRIBE_CONFIGS, name)
+            : Access.cluster(Operation.DESCRIBE_CONFIGS);
+    if (!broker.allows(caller, access)) {
+      return result.setErrorCode(access.denied().code());
+    }
+    if (asked.resourceType() == TOPIC) {
+      Topic topic = broker.image().topicsByName().get(name);
+      return topic == null
+          ? result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+          : result.setConfigs(TopicSettings.describe(topic));
+    }
+    if (asked.resourceType() == ConfigResource.Type.BROKER.id() && !name.isEmpty()) {
+      ofBroker()
+          .forEach(
+              (key, value) ->
+                  result
+                      .configs()
+                      .add(
+                          TopicSettings.entry(
+                                  key, value.toString(), ConfigSource.STATIC_BROKER_CONFIG)
+                              .setReadOnly(true)));
+    }
+    return result;
+  }
+
+  /** The settings that clients base decisions on. */
+  private Map<String, Object> ofBroker() {
+    return Map.of(
+        "node.id",
+        brokerId,
+        "broker.id",
+        brokerId,
+        "advertised.listeners",
+        settings.security().protocol() + "://" + settings.advertisedAddress(),
+        "auto.create.topics.enable",
+        settings.autoCreateTopics(),
+        "delete.topic.enable",
+        true,
+        "num.partitions",
+        1,
+        "default.replication.factor",
+        Topics.defaultReplicas(broker.image()),
+        "log.cleanup.policy",
+        "delete");
+  }
+
+  /** Changes single settings (KIP-339). */
+  public CompletableFuture<AbstractResponse> alter(
+      IncrementalAlterConfigsRequest request, Caller caller) {
+    var response = new IncrementalAlterConfigsResponseData();
+    Steps steps = new Steps();
+    for (AlterConfigsResource asked : request.data().resources()) {
+      steps.add(
+          () -> alter(asked, request.data().validateOnly(), caller),
+          error ->
+              response
+                  .responses()
+                  .add(
+                      new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                          .setResourceType(asked.resourceType())
+                          .setResourceName(asked.resourceName())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new IncrementalAlterConfigsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> alter(
+      AlterConfigsResource asked, boolean validateOnly, Caller caller) {
+    Map<String, String> set = new HashMap<>();
+    List<String> reset = new ArrayList<>();
+    for (AlterableConfig change : asked.configs()) {
+      reset.add(TopicSettings.nameOf(change.name()));
+      TopicSettings.put(change.name(), valueAfter(change, asked.resourceName()), set);
+    }
+    return ask(
+        asked.resourceType(),
+        new AlterTopicConfigs(asked.resourceName(), set, reset, validateOnly),
+        caller);
+  }
+
+  /** Null for the default. */
+  private String valueAfter(AlterableConfig change, String name) {
+    OpType operation = OpType.forId(change.configOperation());
+    if (operation == OpType.DELETE || change.value() == null) {
+      return null;
+    }
+    Topic topic = broker.image().topicsByName().get(name);
+    if (operation == OpType.SET || topic == null) {
+      return change.value();
+    }
+    Set<String> items =
+        new LinkedHashSet<>(
+            List.of(TopicSettings.valuesOf(topic).getOrDefault(change.name(), "").split(",")));
+    List.of(change.value().split(","))
+        .forEach(operation == OpType.APPEND ? items::add : items::remove);
+    return String.join(",", items);
+  }
+
+  /** Replaces all settings, for clients before 2.3. */
+  public CompletableFuture<AbstractResponse> replace(AlterConfigsRequest request, Caller caller) {
+    var response = new AlterConfigsResponseData();
+    Steps steps = new Steps();
+    for (var asked : request.data().resources()) {
+      Map<String, String> set = new HashMap<>();
+      asked.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), set));
+      List<String> reset = List.copyOf(ownOf(asked.resourceName(), broker.image()).keySet());
+      var change = new AlterTopicConfigs(asked.resourceName(), set, reset, request.validateOnly());
+      steps.add(
+          () -> ask(asked.resourceType(), change, caller),
+          error ->
+              response
+                  .responses()
+                  .add(
+                      new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                          .setResourceType(asked.resourceType())
+                          .setResourceName(asked.resourceName())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new AlterConfigsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> ask(byte type, AlterTopicConfigs change, Caller caller) {
+    if (type != TOPIC) {
+      // kafka-reassign-partitions removes the brokers' throttles, also when it has set none.
+      return change.set().isEmpty()
+          ? CompletableFuture.completedFuture(ApiError.NONE)
+          : ControllerCalls.refused(Errors.INVALID_REQUEST, ONLY_TOPICS);
+    }
+    return controller.ask(
+        caller,
+        change,
+        image -> {
+          Map<String, String> own = ownOf(change.topic(), image);
+          return own.entrySet().containsAll(change.set().entrySet())
+              && change.reset().stream()
+                  .filter(own::containsKey)
+                  .allMatch(change.set()::containsKey);
+        });
+  }
+
+  private static Map<String, String> ownOf(String name, MetadataImage image) {
+    Topic topic = image.topicsByName().get(name);
+    return topic == null ? Map.of() : topic.configs();
+  }
+}

@@ -1,0 +1,259 @@
+package io.tidemark.kafka.admin;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.kafka.common.ControllerCalls;
+import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest.CreatePartitions;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.ControllerRequest.DeleteTopic;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.security.Caller;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.CreatePartitionsRequest;
+import org.apache.kafka.common.requests.CreatePartitionsResponse;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.common.requests.CreateTopicsResponse;
+import org.apache.kafka.common.requests.DeleteRecordsRequest;
+import org.apache.kafka.common.requests.DeleteRecordsResponse;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.common.requests.DeleteTopicsResponse;
+
+/** Creates, extends and deletes topics, and deletes their records. */
+public final class TopicRequests {
+  private static final int DEFAULT = -1;
+
+  private final BrokerApi broker;
+  private final ControllerCalls controller;
+
+  public TopicRequests(BrokerApi broker) {
+    this.broker = broker;
+    this.controller = new ControllerCalls(broker);
+  }
+
+  public CompletableFuture<AbstractResponse> create(CreateTopicsRequest request, Caller caller) {
+    var response = new CreateTopicsResponseData();
+    Steps steps = new Steps();
+    for (CreatableTopic topic : request.data().topics()) {
+      steps.add(
+          () -> create(topic, request.data().validateOnly(), caller),
+          error -> response.topics().add(created(topic.name(), error, caller)));
+    }
+    return steps.then(() -> new CreateTopicsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> create(
+      CreatableTopic topic, boolean validateOnly, Caller caller) {
+    List<List<Integer>> assignment = new ArrayList<>();
+    for (int i = 0; i < topic.assignments().size(); i++) {
+      if (topic.assignments().find(i) == null) {
+        return ControllerCalls.refused(
+            Errors.INVALID_REPLICA_ASSIGNMENT, "the assignment lacks partition " + i);
+      }
+      assignment.add(topic.assignments().find(i).brokerIds());
+    }
+    int partitions =
+        topic.numPartitions() == DEFAULT ? Math.max(1, assignment.size()) : topic.numPartitions();
+    int replicas = topic.replicationFactor();
+    if (replicas == DEFAULT) {
+      replicas =
+          assignment.isEmpty() ? Topics.defaultReplicas(broker.image()) : assignment.get(0).size();
+    }
+    Map<String, String> configs = new HashMap<>();
+    topic.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), configs));
+    UUID id = UUID.randomUUID();
+    return controller.ask(
+        caller,
+        new CreateTopic(id, topic.name(), partitions, replicas, configs, assignment, validateOnly),
+        image -> image.topicsById().containsKey(id));
+  }
+
+  private CreatableTopicResult created(String name, ApiError error, Caller caller) {
+    var result =
+        new CreatableTopicResult()
+            .setName(name)
+            .setErrorCode(error.error().code())
+            .setErrorMessage(error.message());
+    MetadataImage image = broker.image();
+    Topic topic = image.topicsByName().get(name);
+    if (error.is(Errors.TOPIC_ALREADY_EXISTS)) {
+      // Scripts look for Kafka's text.
+      return result.setErrorMessage("Topic '%s' already exists.".formatted(name));
+    }
+    if (error.isFailure() || topic == null) {
+      return result;
+    }
+    result.setTopicId(Topics.idOf(topic));
+    if (!broker.allows(caller, Access.topic(Operation.DESCRIBE_CONFIGS, name))) {
+      return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    }
+    for (var it : TopicSettings.describe(topic)) {
+      result
+          .configs()
+          .add(
+              new CreatableTopicConfigs()
+                  .setName(it.name())
+                  .setValue(it.value())
+                  .setReadOnly(it.readOnly())
+                  .setConfigSource(it.configSource()));
+    }
+    return result
+        .setNumPartitions(topic.partitions())
+        .setReplicationFactor(
+            (short) image.partition(new PartitionId(topic.id(), 0)).replicationFactor());
+  }
+
+  public CompletableFuture<AbstractResponse> delete(DeleteTopicsRequest request, Caller caller) {
+    var response = new DeleteTopicsResponseData();
+    Steps steps = new Steps();
+    for (DeleteTopicState topic : request.topics()) {
+      steps.add(
+          () -> delete(topic, caller),
+          error ->
+              response
+                  .responses()
+                  .add(
+                      new DeletableTopicResult()
+                          .setName(topic.name())
+                          .setTopicId(topic.topicId())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new DeleteTopicsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> delete(DeleteTopicState asked, Caller caller) {
+    Topic topic = new Topics(broker.image()).find(asked.name(), asked.topicId());
+    String name = topic == null ? asked.name() : topic.name();
+    if (name != null && !broker.allows(caller, Access.topic(Operation.DESCRIBE, name))) {
+      return ControllerCalls.refused(Errors.TOPIC_AUTHORIZATION_FAILED, null);
+    }
+    return topic == null
+        ? ControllerCalls.refused(Topics.unknown(name), null)
+        : controller.ask(
+            caller,
+            new DeleteTopic(name, topic.id()),
+            image -> !image.topicsById().containsKey(topic.id()));
+  }
+
+  public CompletableFuture<AbstractResponse> extend(
+      CreatePartitionsRequest request, Caller caller) {
+    var response = new CreatePartitionsResponseData();
+    Steps steps = new Steps();
+    for (CreatePartitionsTopic topic : request.data().topics()) {
+      steps.add(
+          () -> extend(topic, request.data().validateOnly(), caller),
+          error ->
+              response
+                  .results()
+                  .add(
+                      new CreatePartitionsTopicResult()
+                          .setName(topic.name())
+                          .setErrorCode(error.error().code())
+                          .setErrorMessage(error.message())));
+    }
+    return steps.then(() -> new CreatePartitionsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> extend(
+      CreatePartitionsTopic topic, boolean validateOnly, Caller caller) {
+    List<List<Integer>> assignment =
+        topic.assignments() == null
+            ? List.of()
+            : topic.assignments().stream().map(CreatePartitionsAssignment::brokerIds).toList();
+    Predicate<MetadataImage> isExtended =
+        image -> image.partitionsOf(topic.name()).size() >= topic.count();
+    // The controller takes the present number for a retry, but Kafka's clients expect an error.
+    boolean wasExtended = isExtended.test(broker.image());
+    return controller
+        .ask(
+            caller,
+            new CreatePartitions(topic.name(), topic.count(), assignment, validateOnly),
+            isExtended)
+        .thenApply(
+            error ->
+                error.isSuccess() && wasExtended
+                    ? new ApiError(
+                        Errors.INVALID_PARTITIONS,
+                        "topic '%s' already has %d partitions"
+                            .formatted(topic.name(), topic.count()))
+                    : error);
+  }
+
+  public CompletableFuture<AbstractResponse> deleteRecords(
+      DeleteRecordsRequest request, Caller caller) {
+    var response = new DeleteRecordsResponseData();
+    Steps steps = new Steps();
+    for (DeleteRecordsTopic topic : request.data().topics()) {
+      var answered = new DeleteRecordsTopicResult().setName(topic.name());
+      response.topics().add(answered);
+      topic
+          .partitions()
+          .forEach(
+              it ->
+                  steps.add(
+                      () -> deleteRecords(topic.name(), it, caller), answered.partitions()::add));
+    }
+    return steps.then(() -> new DeleteRecordsResponse(response));
+  }
+
+  private CompletableFuture<DeleteRecordsPartitionResult> deleteRecords(
+      String topic, DeleteRecordsPartition asked, Caller caller) {
+    var result =
+        new DeleteRecordsPartitionResult()
+            .setPartitionIndex(asked.partitionIndex())
+            .setLowWatermark(-1);
+    PartitionId id =
+        new Topics(broker.image()).partition(topic, Uuid.ZERO_UUID, asked.partitionIndex());
+    if (id == null) {
+      return CompletableFuture.completedFuture(
+          result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
+    }
+    Topic known = broker.image().topicsById().get(id.topicId());
+    if (known != null && TopicConfig.keepsEveryRecord(known.allConfigs())) {
+      return CompletableFuture.completedFuture(result.setErrorCode(Errors.POLICY_VIOLATION.code()));
+    }
+    var done = new CompletableFuture<DeleteRecordsPartitionResult>();
+    broker.ask(
+        caller,
+        new io.tidemark.protocol.DeleteRecordsRequest(id, -1, asked.offset()),
+        it ->
+            done.complete(
+                result
+                    .setErrorCode(KafkaErrors.codeOf(it.error()))
+                    .setLowWatermark(it.logStartOffset())));
+    return done;
+  }
+}

@@ -1,0 +1,60 @@
+package io.tidemark.kafka.common;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.kafka.group.Members;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.security.Caller;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+
+/** Asks the group coordinator on this broker. Each question gets exactly one answer. */
+public final class GroupCalls {
+  /** Longer than a healthy coordinator takes to write to its log. */
+  private static final Duration LIMIT = Duration.ofSeconds(10);
+
+  private final BrokerApi broker;
+
+  public GroupCalls(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void ask(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
+    ask(caller, request, LIMIT, answer);
+  }
+
+  public void ask(
+      Caller caller, GroupRequest request, Duration limit, Consumer<GroupResponse> answer) {
+    // The answer cancels this timer, which would hold the request's memory.
+    CompletableFuture<GroupResponse> once = new CompletableFuture<>();
+    once.thenAccept(answer)
+        .exceptionally(
+            fault -> {
+              LoggerFactory.getLogger(GroupCalls.class)
+                  .error("Cannot pass a coordinator's answer to a Kafka client", fault);
+              return null;
+            });
+    broker.group(caller, request, once::complete);
+    once.completeOnTimeout(
+        request.refused(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
+        limit.toMillis(),
+        TimeUnit.MILLISECONDS);
+  }
+
+  public void after(Duration pause, Runnable action) {
+    broker.await(Map.of(), IsolationLevel.READ_UNCOMMITTED, pause, nothing -> action.run());
+  }
+
+  /** Ask it before a change of {@link Members} that the coordinator has not agreed to. */
+  public boolean mayRead(Caller caller, String groupId) {
+    return broker.allows(caller, Access.group(Operation.READ, groupId));
+  }
+}

@@ -1,0 +1,68 @@
+package io.tidemark.kafka.common;
+
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.PartitionId;
+import java.util.UUID;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Finds what clients name, by the topic's name or, in newer versions, by its id. */
+public final class Topics {
+  private static final int DEFAULT_REPLICAS = 3;
+
+  private final MetadataImage image;
+
+  public Topics(MetadataImage image) {
+    this.image = image;
+  }
+
+  /**
+   * @param name null or empty in versions that have ids
+   * @return null when there is no such topic
+   */
+  public Topic find(String name, Uuid id) {
+    return name == null || name.isEmpty()
+        ? image
+            .topicsById()
+            .get(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+        : image.topicsByName().get(name);
+  }
+
+  /** Null when there is no such partition. */
+  public PartitionId partition(String name, Uuid id, int partition) {
+    Topic topic = find(name, id);
+    return topic == null || partition < 0 || partition >= topic.partitions()
+        ? null
+        : new PartitionId(topic.id(), partition);
+  }
+
+  /** The error for a partition that does not exist. */
+  public static Errors unknown(String name) {
+    return name == null || name.isEmpty()
+        ? Errors.UNKNOWN_TOPIC_ID
+        : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  }
+
+  public static Uuid idOf(Topic topic) {
+    return idOf(topic.id());
+  }
+
+  public static Uuid idOf(UUID id) {
+    return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+  }
+
+  public static int defaultReplicas(MetadataImage image) {
+    return Math.min(DEFAULT_REPLICAS, Math.max(1, image.brokers().size()));
+  }
+
+  public static String hostOf(Broker broker) {
+    return broker.kafkaAddress().substring(0, broker.kafkaAddress().lastIndexOf(':'));
+  }
+
+  public static int portOf(Broker broker) {
+    return Integer.parseInt(
+        broker.kafkaAddress().substring(broker.kafkaAddress().lastIndexOf(':') + 1));
+  }
+}

@@ -1,0 +1,47 @@
+package io.tidemark.kafka.common;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.security.Caller;
+import java.util.function.Consumer;
+
+/** Asks the transaction coordinators on this broker. Each question gets exactly one answer. */
+public final class TransactionCalls {
+  private final BrokerApi broker;
+
+  public TransactionCalls(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public static boolean isValid(String transactionalId) {
+    return !transactionalId.isEmpty()
+        && transactionalId.length() <= TransactionalProducer.MAX_ID_LENGTH;
+  }
+
+  public void ask(Caller caller, TransactionRequest request, Consumer<TransactionResponse> answer) {
+    Topic topic = broker.image().topicsByName().get(TopicName.TRANSACTIONS);
+    if (topic == null) {
+      answer.accept(request.refused(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet"));
+    } else {
+      PartitionId partition = new PartitionId(topic.id(), request.partitionOf(topic.partitions()));
+      broker.ask(caller, new CoordinatorRequest(partition, request), answer);
+    }
+  }
+
+  /**
+   * @param knowsFenced whether the request's version has PRODUCER_FENCED (KIP-588)
+   */
+  public static short codeOf(ErrorCode error, boolean knowsFenced) {
+    return KafkaErrors.codeOf(
+        error == ErrorCode.PRODUCER_FENCED && !knowsFenced
+            ? ErrorCode.INVALID_PRODUCER_EPOCH
+            : error);
+  }
+}

@@ -1,0 +1,235 @@
+package io.tidemark.kafka.group;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.kafka.common.Countdown;
+import io.tidemark.kafka.common.GroupCalls;
+import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupRequest.FetchOffsets;
+import io.tidemark.protocol.GroupResponse.Assigned;
+import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.MemberIds;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.security.Caller;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.OffsetCommitRequest;
+import org.apache.kafka.common.requests.OffsetCommitResponse;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
+
+/** Commits the offsets of groups, and tells them. */
+public final class OffsetRequests {
+  /** As in Kafka's {@code offset.metadata.max.bytes}. */
+  static final int MAX_METADATA_LENGTH = 4_096;
+
+  private final BrokerApi broker;
+  private final GroupCalls groups;
+  private final Members members;
+
+  /** One sequence for all members, because it must not restart when a member joins again. */
+  private final AtomicLong sequence = new AtomicLong();
+
+  public OffsetRequests(BrokerApi broker, Members members) {
+    this.broker = broker;
+    this.groups = new GroupCalls(broker);
+    this.members = members;
+  }
+
+  public void commit(
+      OffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    OffsetCommitRequestData data = request.data();
+    OffsetCommitResponseData response = new OffsetCommitResponseData();
+    List<CommittedOffset> offsets = new ArrayList<>();
+    List<OffsetCommitResponsePartition> known = new ArrayList<>();
+    Topics topics = new Topics(broker.image());
+    for (OffsetCommitRequestTopic topic : data.topics()) {
+      OffsetCommitResponseTopic answered =
+          new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
+      response.topics().add(answered);
+      for (OffsetCommitRequestPartition each : topic.partitions()) {
+        OffsetCommitResponsePartition partition =
+            new OffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
+        answered.partitions().add(partition);
+        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.partitionIndex());
+        String metadata = each.committedMetadata() == null ? "" : each.committedMetadata();
+        if (id == null) {
+          partition.setErrorCode(Topics.unknown(topic.name()).code());
+        } else if (metadata.length() > MAX_METADATA_LENGTH) {
+          partition.setErrorCode(Errors.OFFSET_METADATA_TOO_LARGE.code());
+        } else {
+          offsets.add(
+              new CommittedOffset(
+                  id, each.committedOffset(), each.committedLeaderEpoch(), metadata));
+          known.add(partition);
+        }
+      }
+    }
+    Consumer<Errors> reply =
+        error -> {
+          known.forEach(partition -> partition.setErrorCode(error.code()));
+          answer.accept(new OffsetCommitResponse(response));
+        };
+    if (offsets.isEmpty()) {
+      reply.accept(Errors.NONE);
+    } else if (data.memberId().isEmpty() || MemberIds.isOpaque(data.memberId())) {
+      // It chooses its partitions itself, or its group does.
+      groups.ask(
+          caller,
+          new CommitOffsets(
+              data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), 0, 0, offsets),
+          done -> reply.accept(Errors.forCode(KafkaErrors.codeOf(done.error()))));
+    } else {
+      GroupMember member =
+          members.find(
+              data.groupId(),
+              data.groupInstanceId(),
+              data.memberId(),
+              data.generationIdOrMemberEpoch());
+      if (member == null) {
+        reply.accept(members.refusal(data.groupId(), data.groupInstanceId(), data.memberId()));
+      } else {
+        commit(member, offsets, caller, reply);
+      }
+    }
+  }
+
+  /** When the group has gone on to another generation meanwhile, the member hears it first. */
+  private void commit(
+      GroupMember member, List<CommittedOffset> offsets, Caller caller, Consumer<Errors> reply) {
+    groups.ask(
+        caller,
+        member.commit(offsets, sequence.incrementAndGet()),
+        first -> {
+          if (first.error() != ErrorCode.ILLEGAL_GENERATION) {
+            reply.accept(Errors.forCode(KafkaErrors.codeOf(first.error())));
+            return;
+          }
+          groups.ask(
+              caller,
+              member.heartbeat(),
+              heard -> {
+                if (heard instanceof Assigned assigned) {
+                  member.hear(assigned);
+                }
+                groups.ask(
+                    caller,
+                    member.commit(offsets, sequence.incrementAndGet()),
+                    second -> reply.accept(Errors.forCode(KafkaErrors.codeOf(second.error()))));
+              });
+        });
+  }
+
+  public void fetch(OffsetFetchRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    List<OffsetFetchRequestGroup> asked = request.groups();
+    List<OffsetFetchResponseGroup> found =
+        asked.stream().map(it -> new OffsetFetchResponseGroup().setGroupId(it.groupId())).toList();
+    Countdown answers =
+        new Countdown(
+            asked.size(),
+            () -> answer.accept(new OffsetFetchResponse.Builder(found).build(request.version())));
+    for (int i = 0; i < asked.size(); i++) {
+      OffsetFetchRequestGroup group = asked.get(i);
+      OffsetFetchResponseGroup response = found.get(i);
+      groups.ask(
+          caller,
+          new FetchOffsets(group.groupId()),
+          offsets -> {
+            if (offsets instanceof OffsetsFetched fetched) {
+              put(group, fetched.offsets(), response);
+              if (request.requireStable()) {
+                hide(Set.copyOf(fetched.unstable()), response);
+              }
+            } else {
+              response.setErrorCode(KafkaErrors.codeOf(offsets.error()));
+            }
+            answers.answered();
+          });
+    }
+  }
+
+  private void put(
+      OffsetFetchRequestGroup group,
+      List<CommittedOffset> offsets,
+      OffsetFetchResponseGroup response) {
+    Map<PartitionId, CommittedOffset> byPartition = new HashMap<>();
+    offsets.forEach(offset -> byPartition.put(offset.partition(), offset));
+    MetadataImage image = broker.image();
+    if (OffsetFetchRequest.requestAllOffsets(group)) {
+      Map<String, OffsetFetchResponseTopics> topics = new TreeMap<>();
+      for (CommittedOffset offset : offsets) {
+        Topic topic = image.topicsById().get(offset.partition().topicId());
+        if (topic != null) {
+          topics
+              .computeIfAbsent(
+                  topic.name(),
+                  name ->
+                      new OffsetFetchResponseTopics().setName(name).setTopicId(Topics.idOf(topic)))
+              .partitions()
+              .add(partition(offset.partition().partition(), offset));
+        }
+      }
+      response.topics().addAll(topics.values());
+      return;
+    }
+    Topics known = new Topics(image);
+    for (OffsetFetchRequestTopics topic : group.topics()) {
+      OffsetFetchResponseTopics answered =
+          new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
+      response.topics().add(answered);
+      for (int index : topic.partitionIndexes()) {
+        PartitionId id = known.partition(topic.name(), topic.topicId(), index);
+        answered.partitions().add(partition(index, byPartition.get(id)));
+      }
+    }
+  }
+
+  /** The client asks again for offsets that an open transaction may still change (KIP-447). */
+  private void hide(Set<PartitionId> unstable, OffsetFetchResponseGroup response) {
+    Topics known = new Topics(broker.image());
+    for (OffsetFetchResponseTopics topic : response.topics()) {
+      for (OffsetFetchResponsePartitions each : topic.partitions()) {
+        PartitionId id = known.partition(topic.name(), topic.topicId(), each.partitionIndex());
+        if (id != null && unstable.contains(id)) {
+          each.setCommittedOffset(-1).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+        }
+      }
+    }
+  }
+
+  /** Without an offset it is −1, never an error: Kafka Streams ends at one. */
+  private static OffsetFetchResponsePartitions partition(int index, CommittedOffset offset) {
+    OffsetFetchResponsePartitions partition =
+        new OffsetFetchResponsePartitions().setPartitionIndex(index).setMetadata("");
+    return offset == null
+        ? partition.setCommittedOffset(-1)
+        : partition
+            .setCommittedOffset(offset.offset())
+            .setCommittedLeaderEpoch(offset.leaderEpoch())
+            .setMetadata(offset.metadata());
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.kafka.group;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.kafka.common.GroupCalls;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.kafka.common.TransactionCalls;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest.CommitInTransaction;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.security.Caller;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
+import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
+
+/** Commits a group's offsets as part of a transaction (KIP-447). */
+public final class TxnOffsetCommits {
+  /** From this version on, the broker adds the group's partition to the transaction (KIP-890). */
+  private static final int BROKER_ADDS_VERSION = 5;
+
+  private final BrokerApi broker;
+  private final GroupCalls groups;
+  private final Members members;
+
+  public TxnOffsetCommits(BrokerApi broker, Members members) {
+    this.broker = broker;
+    this.groups = new GroupCalls(broker);
+    this.members = members;
+  }
+
+  public void answer(
+      TxnOffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    var response = new TxnOffsetCommitResponseData();
+    Map<CommittedOffset, TxnOffsetCommitResponsePartition> valid = new LinkedHashMap<>();
+    Topics topics = new Topics(broker.image());
+    for (var topic : request.data().topics()) {
+      var answered =
+          new TxnOffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
+      response.topics().add(answered);
+      for (var each : topic.partitions()) {
+        var result =
+            new TxnOffsetCommitResponsePartition().setPartitionIndex(each.partitionIndex());
+        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.partitionIndex());
+        String metadata = Objects.requireNonNullElse(each.committedMetadata(), "");
+        if (id == null) {
+          result.setErrorCode(Topics.unknown(topic.name()).code());
+        } else if (metadata.length() > OffsetRequests.MAX_METADATA_LENGTH) {
+          result.setErrorCode(Errors.OFFSET_METADATA_TOO_LARGE.code());
+        } else if (valid.putIfAbsent(
+                new CommittedOffset(
+                    id, each.committedOffset(), each.committedLeaderEpoch(), metadata),
+                result)
+            != null) {
+          continue;
+        }
+        answered.partitions().add(result);
+      }
+    }
+    commit(
+        request,
+        List.copyOf(valid.keySet()),
+        caller,
+        code -> {
+          valid.values().forEach(it -> it.setErrorCode(code));
+          answer.accept(new TxnOffsetCommitResponse(response));
+        });
+  }
+
+  private void commit(
+      TxnOffsetCommitRequest request,
+      List<CommittedOffset> offsets,
+      Caller caller,
+      Consumer<Short> reply) {
+    TxnOffsetCommitRequestData data = request.data();
+    int generation = data.generationIdOrMemberEpoch();
+    if (offsets.isEmpty()) {
+      reply.accept(Errors.NONE.code());
+      return;
+    }
+    if (!groups.mayRead(caller, data.groupId())) {
+      reply.accept(Errors.GROUP_AUTHORIZATION_FAILED.code());
+      return;
+    }
+    if (isReplaced(data)) {
+      reply.accept(Errors.FENCED_INSTANCE_ID.code());
+      return;
+    }
+    GroupMember member =
+        members.find(data.groupId(), data.groupInstanceId(), data.memberId(), generation);
+    // The coordinator decides about members that are unknown here. It may have moved, too.
+    CommitOffsets commit =
+        member == null
+            ? new CommitOffsets(data.groupId(), data.memberId(), generation, 0, 0, offsets)
+            : member.commit(offsets, 0);
+    var producer =
+        new TransactionalProducer(
+            data.transactionalId(),
+            data.producerId(),
+            data.producerEpoch(),
+            request.version() < BROKER_ADDS_VERSION);
+    groups.ask(
+        caller,
+        new CommitInTransaction(commit, producer),
+
+        // A successor may have read the offsets before these were pending.
+        done ->
+            reply.accept(
+                isReplaced(data)
+                    ? Errors.FENCED_INSTANCE_ID.code()
+                    : TransactionCalls.codeOf(done.error(), false)));
+  }
+
+  private boolean isReplaced(TxnOffsetCommitRequestData data) {
+    return !data.memberId().isEmpty()
+        && members.refusal(data.groupId(), data.groupInstanceId(), data.memberId())
+            == Errors.FENCED_INSTANCE_ID;
+  }
+}

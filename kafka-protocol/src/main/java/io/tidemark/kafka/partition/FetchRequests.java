@@ -1,0 +1,128 @@
+package io.tidemark.kafka.partition;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.security.Caller;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FetchRequest;
+
+/**
+ * Reads for consumers, without fetch sessions (KIP-227): session id 0 tells them to name all of
+ * their partitions each time.
+ */
+public final class FetchRequests {
+  /** From this one on, clients hear of the leader and of truncated logs (KIP-595). */
+  private static final int LEADER_VERSION = 12;
+
+  private final BrokerApi broker;
+
+  public FetchRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(FetchRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    FetchRequestData data = request.data();
+    FetchResponseData response = new FetchResponseData();
+    Runnable done =
+        () -> answer.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
+    if (data.sessionId() != 0) {
+      response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
+      done.run();
+      return;
+    }
+    List<PartitionFetch> fetches = new ArrayList<>();
+    boolean failed = false;
+    Topics topics = new Topics(broker.image());
+    for (FetchTopic topic : data.topics()) {
+      FetchableTopicResponse answered =
+          new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
+      response.responses().add(answered);
+      for (FetchPartition each : topic.partitions()) {
+        PartitionData partition = empty(each.partition());
+        answered.partitions().add(partition);
+        PartitionId id = topics.partition(topic.topic(), topic.topicId(), each.partition());
+        if (id == null) {
+          partition.setErrorCode(Topics.unknown(topic.topic()).code());
+          failed = true;
+        } else {
+          fetches.add(new PartitionFetch(id, each, partition));
+        }
+      }
+    }
+    new FetchRound(broker, caller, request, fetches, done).run(failed);
+  }
+
+  /**
+   * One partition's part of a request.
+   *
+   * @param response what becomes of it
+   */
+  record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData response) {}
+
+  static IsolationLevel isolationOf(byte level) {
+    return level == 0 ? IsolationLevel.READ_UNCOMMITTED : IsolationLevel.READ_COMMITTED;
+  }
+
+  private static PartitionData empty(int partition) {
+    return new PartitionData()
+        .setPartitionIndex(partition)
+        .setHighWatermark(-1)
+        .setRecords(MemoryRecords.EMPTY);
+  }
+
+  /** Puts what a replica has answered into the response. */
+  static void put(FetchResponse fetched, short version, PartitionData response) {
+    response
+        .setErrorCode(KafkaErrors.codeOf(fetched.error()))
+        .setHighWatermark(fetched.highWatermark())
+        .setLastStableOffset(fetched.lastStableOffset())
+        .setLogStartOffset(fetched.logStartOffset())
+        .setAbortedTransactions(
+            fetched.abortedTransactions().stream()
+                .map(
+                    it ->
+                        new FetchResponseData.AbortedTransaction()
+                            .setProducerId(it.producerId())
+                            .setFirstOffset(it.firstOffset()))
+                .toList())
+        .setPreferredReadReplica(fetched.preferredReadReplica())
+        .setRecords(
+            fetched.regions().isEmpty()
+                ? MemoryRecords.readableRecords(fetched.records())
+                : new RegionRecords(fetched.regions()));
+    if (version < LEADER_VERSION) {
+      return;
+    }
+    if (fetched.diverging() != null) {
+      response.setDivergingEpoch(
+          new EpochEndOffset()
+              .setEpoch(fetched.diverging().epoch())
+              .setEndOffset(fetched.diverging().endOffset()));
+    }
+    if (response.errorCode() != Errors.NONE.code()) {
+      CurrentLeader leader = fetched.currentLeader();
+      response.setCurrentLeader(
+          new LeaderIdAndEpoch()
+              .setLeaderId(leader.leaderId())
+              .setLeaderEpoch(leader.leaderEpoch()));
+    }
+  }
+}

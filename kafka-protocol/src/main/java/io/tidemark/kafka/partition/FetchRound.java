@@ -1,0 +1,178 @@
+package io.tidemark.kafka.partition;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.kafka.partition.FetchRequests.PartitionFetch;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.security.Caller;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The work on one fetch request. It reads what is there, one partition after the other, until the
+ * response is large enough (KIP-74). While there is too little, it waits until one of them has
+ * more, and reads that one again.
+ *
+ * <p>Answers come on any thread, but one at a time: each step asks for one thing only.
+ */
+final class FetchRound {
+  /** Whatever the client would take: a response may be in memory until it is sent. */
+  private static final int MAX_RESPONSE_BYTES =
+      (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64);
+
+  private static final int MAX_WAIT_MS = 30_000;
+
+  private final BrokerApi broker;
+  private final Caller caller;
+  private final FetchRequestData request;
+  private final short version;
+  private final IsolationLevel isolation;
+  private final List<PartitionFetch> fetches;
+  private final Runnable done;
+  private final int maxBytes;
+  private final long deadline;
+
+  /** Steps that are due: an answer may come before the question has returned. */
+  private final AtomicInteger due = new AtomicInteger();
+
+  private Runnable nextStep;
+  private int next;
+  private int found;
+  private boolean hasNews;
+
+  FetchRound(
+      BrokerApi broker,
+      Caller caller,
+      org.apache.kafka.common.requests.FetchRequest request,
+      List<PartitionFetch> fetches,
+      Runnable done) {
+    this.broker = broker;
+    this.caller = caller;
+    this.request = request.data();
+    this.version = request.version();
+    this.isolation = FetchRequests.isolationOf(this.request.isolationLevel());
+    this.fetches = fetches;
+    this.done = done;
+    this.maxBytes = Math.min(request.maxBytes(), MAX_RESPONSE_BYTES);
+    int waitMs = request.minBytes() <= 0 ? 0 : Math.min(request.maxWait(), MAX_WAIT_MS);
+    this.deadline = System.nanoTime() + Duration.ofMillis(waitMs).toNanos();
+  }
+
+  /**
+   * @param failed whether the response has an error already, which is told at once
+   */
+  void run(boolean failed) {
+    hasNews = failed;
+    if (fetches.size() == 1 && !failed) {
+      // The usual case: the replica itself waits.
+      next = 1;
+      then(() -> read(fetches.get(0), leftMs(), request.minBytes(), done));
+    } else {
+      then(this::readNext);
+    }
+  }
+
+  /**
+   * Does the step on this thread, or leaves it to a caller of this method that is still at work.
+   */
+  private void then(Runnable step) {
+    nextStep = step;
+    if (due.getAndIncrement() == 0) {
+      do {
+        nextStep.run();
+      } while (due.decrementAndGet() != 0);
+    }
+  }
+
+  private int leftMs() {
+    return (int) Math.max(0, Duration.ofNanos(deadline - System.nanoTime()).toMillis());
+  }
+
+  private void readNext() {
+    if (next < fetches.size() && found < maxBytes) {
+      PartitionFetch fetch = fetches.get(next++);
+      read(fetch, 0, 0, () -> then(this::readNext));
+    } else if (hasNews || found >= request.minBytes() || found >= maxBytes || leftMs() == 0) {
+      done.run();
+    } else {
+      awaitMore();
+    }
+  }
+
+  private void awaitMore() {
+    Map<PartitionId, Long> beyond = new HashMap<>();
+    for (PartitionFetch fetch : fetches) {
+      long known =
+          isolation == IsolationLevel.READ_COMMITTED
+              ? fetch.response().lastStableOffset()
+              : fetch.response().highWatermark();
+      beyond.put(fetch.id(), Math.max(fetch.asked().fetchOffset(), known));
+    }
+    broker.await(
+        beyond,
+        isolation,
+        Duration.ofMillis(leftMs()),
+        ready ->
+            then(
+                () -> {
+                  if (ready.isEmpty()) {
+                    done.run();
+                  } else {
+                    readAgain(ready.get());
+                  }
+                }));
+  }
+
+  private void readAgain(PartitionId ready) {
+    for (PartitionFetch fetch : fetches) {
+      if (fetch.id().equals(ready)) {
+        found -= fetch.response().records().sizeInBytes();
+        read(fetch, 0, 0, () -> then(this::readNext));
+        return;
+      }
+    }
+  }
+
+  private void read(PartitionFetch fetch, int maxWaitMs, int minBytes, Runnable then) {
+    int largest = Math.min(maxBytes - found, fetch.asked().partitionMaxBytes());
+    broker.ask(
+        caller,
+        new FetchRequest(
+            FetchRequest.CONSUMER,
+            -1,
+            null,
+            maxWaitMs,
+            minBytes,
+            fetch.id(),
+            fetch.asked().currentLeaderEpoch(),
+            fetch.asked().fetchOffset(),
+            -1,
+            fetch.asked().lastFetchedEpoch(),
+            -1,
+            Math.max(1, largest),
+            -1,
+            request.rackId(),
+            isolation,
+            true),
+        fetched -> {
+          FetchRequests.put(fetched, version, fetch.response());
+          found += fetched.sizeInBytes();
+          hasNews |= isNews(fetch.response());
+          then.run();
+        });
+  }
+
+  /** What the client has to hear of at once, even without records. */
+  private static boolean isNews(PartitionData response) {
+    return response.errorCode() != Errors.NONE.code()
+        || response.preferredReadReplica() >= 0
+        || response.divergingEpoch().epoch() >= 0;
+  }
+}

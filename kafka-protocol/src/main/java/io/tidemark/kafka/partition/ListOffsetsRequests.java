@@ -1,0 +1,94 @@
+package io.tidemark.kafka.partition;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.kafka.common.Countdown;
+import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.protocol.ListOffsetsRequest.Position;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.security.Caller;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
+
+/** Where partitions begin and end, and which offset belongs to a time. */
+public final class ListOffsetsRequests {
+  private final BrokerApi broker;
+
+  public ListOffsetsRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(ListOffsetsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    ListOffsetsResponseData response = new ListOffsetsResponseData();
+    int partitions = request.topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
+    Countdown answers =
+        new Countdown(partitions, () -> answer.accept(new ListOffsetsResponse(response)));
+    Topics topics = new Topics(broker.image());
+    for (ListOffsetsTopic topic : request.topics()) {
+      ListOffsetsTopicResponse answered = new ListOffsetsTopicResponse().setName(topic.name());
+      response.topics().add(answered);
+      for (ListOffsetsPartition each : topic.partitions()) {
+        ListOffsetsPartitionResponse partition =
+            new ListOffsetsPartitionResponse().setPartitionIndex(each.partitionIndex());
+        answered.partitions().add(partition);
+        PartitionId id = topics.partition(topic.name(), null, each.partitionIndex());
+        Position position = positionOf(each.timestamp());
+        if (id == null || position == null) {
+          Errors error = id == null ? Topics.unknown(topic.name()) : Errors.UNSUPPORTED_VERSION;
+          partition.setErrorCode(error.code());
+          answers.answered();
+        } else {
+          var isolation = FetchRequests.isolationOf(request.data().isolationLevel());
+          ask(
+              caller,
+              time ->
+                  new io.tidemark.protocol.ListOffsetsRequest(
+                      id, each.currentLeaderEpoch(), position, time, isolation),
+              each.timestamp(),
+              found -> {
+                partition
+                    .setErrorCode(KafkaErrors.codeOf(found.error()))
+                    .setOffset(found.offset())
+                    .setTimestamp(found.timestamp());
+                answers.answered();
+              });
+        }
+      }
+    }
+  }
+
+  private void ask(
+      Caller caller,
+      Function<Long, io.tidemark.protocol.ListOffsetsRequest> at,
+      long timestamp,
+      Consumer<io.tidemark.protocol.ListOffsetsResponse> answer) {
+    if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
+      new NewestRecord(broker, caller, at, answer).find();
+    } else {
+      broker.ask(caller, at.apply(Math.max(0, timestamp)), answer);
+    }
+  }
+
+  /** Null for the positions of tiered storage. */
+  private static Position positionOf(long timestamp) {
+    if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
+      return Position.AT_TIME;
+    }
+    if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
+      return Position.LATEST;
+    }
+    return timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
+            || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP
+        ? Position.EARLIEST
+        : null;
+  }
+}

@@ -1,0 +1,186 @@
+package io.tidemark.kafka.partition;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.ControllerResponse.Failed;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.security.Caller;
+import io.tidemark.security.RareLog;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.slf4j.LoggerFactory;
+
+/** Which brokers and topics there are, and who leads which partition. */
+public final class MetadataRequests {
+
+  private final RareLog faults = new RareLog(LoggerFactory.getLogger(MetadataRequests.class));
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final boolean createsTopics;
+
+  public MetadataRequests(int brokerId, BrokerApi broker, boolean createsTopics) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.createsTopics = createsTopics;
+  }
+
+  public void answer(MetadataRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    MetadataImage image = broker.image();
+    MetadataResponseData response = new MetadataResponseData();
+    response.setClusterId(String.valueOf(image.clusterId()));
+    for (Broker each : image.brokers().values()) {
+      if (isReachable(each)) {
+        response.brokers().add(describe(each));
+      }
+    }
+    // Any broker passes on what is meant for the controller.
+    response.setControllerId(brokerId);
+    if (request.isAllTopics()) {
+      image.topicsByName().values().stream()
+          .filter(it -> may(caller, Operation.DESCRIBE, it.name()))
+          .forEach(it -> response.topics().add(describe(it, image)));
+    } else {
+      boolean mayCreate = createsTopics && request.allowAutoTopicCreation();
+      Set<String> named = new HashSet<>();
+      for (MetadataRequestTopic asked : request.data().topics()) {
+        Topic topic = new Topics(image).find(asked.name(), asked.topicId());
+        String name = topic == null ? asked.name() : topic.name();
+        if (topic != null && !named.add(name)) {
+          continue;
+        }
+        if (name != null && !name.isEmpty() && !may(caller, Operation.DESCRIBE, name)) {
+          response.topics().add(denied(asked));
+        } else {
+          response
+              .topics()
+              .add(
+                  topic == null
+                      ? missing(asked, mayCreate, caller, image)
+                      : describe(topic, image));
+        }
+      }
+    }
+    answer.accept(new MetadataResponse(response, request.version()));
+  }
+
+  private boolean may(Caller caller, Operation operation, String topic) {
+    return broker.allows(caller, Access.topic(operation, topic));
+  }
+
+  private static MetadataResponseTopic denied(MetadataRequestTopic asked) {
+    return new MetadataResponseTopic()
+        .setName(asked.name())
+        .setTopicId(asked.topicId())
+        .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+  }
+
+  private static boolean isReachable(Broker broker) {
+    return !broker.fenced() && !broker.kafkaAddress().isEmpty();
+  }
+
+  private static MetadataResponseBroker describe(Broker broker) {
+    return new MetadataResponseBroker()
+        .setNodeId(broker.id())
+        .setHost(Topics.hostOf(broker))
+        .setPort(Topics.portOf(broker))
+        .setRack(broker.rack().isEmpty() ? null : broker.rack());
+  }
+
+  private static MetadataResponseTopic describe(Topic topic, MetadataImage image) {
+    MetadataResponseTopic described =
+        new MetadataResponseTopic()
+            .setName(topic.name())
+            .setTopicId(Topics.idOf(topic))
+            .setIsInternal(TopicName.isInternal(topic.name()));
+    for (int i = 0; i < topic.partitions(); i++) {
+      PartitionState state = image.partition(new PartitionId(topic.id(), i));
+      described
+          .partitions()
+          .add(
+              new MetadataResponsePartition()
+                  .setErrorCode(errorOf(image.brokers().get(state.leader())).code())
+                  .setPartitionIndex(i)
+                  .setLeaderId(state.leader())
+                  .setLeaderEpoch(state.leaderEpoch())
+                  .setReplicaNodes(state.replicas())
+                  .setIsrNodes(state.isr())
+                  .setOfflineReplicas(offline(state, image)));
+    }
+    return described;
+  }
+
+  public static List<Integer> offline(PartitionState state, MetadataImage image) {
+    return state.replicas().stream()
+        .filter(id -> state.offline().contains(id) || isFenced(id, image))
+        .toList();
+  }
+
+  private static boolean isFenced(int id, MetadataImage image) {
+    Broker broker = image.brokers().get(id);
+    return broker == null || broker.fenced();
+  }
+
+  private static Errors errorOf(Broker leader) {
+    if (leader == null) {
+      return Errors.LEADER_NOT_AVAILABLE;
+    }
+    return leader.kafkaAddress().isEmpty() ? Errors.LISTENER_NOT_FOUND : Errors.NONE;
+  }
+
+  private MetadataResponseTopic missing(
+      MetadataRequestTopic asked, boolean mayCreate, Caller caller, MetadataImage image) {
+    MetadataResponseTopic topic =
+        new MetadataResponseTopic().setName(asked.name()).setTopicId(asked.topicId());
+    if (asked.name() == null || asked.name().isEmpty()) {
+      return topic.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
+    }
+    if (TopicName.problemOf(asked.name()) != null) {
+      return topic.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
+    }
+    if (!mayCreate || TopicName.isInternal(asked.name())) {
+      return topic.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    }
+    if (!may(caller, Operation.CREATE, asked.name())) {
+      return denied(asked);
+    }
+    create(asked.name(), caller, image);
+    return topic.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+  }
+
+  /** The client asks again until the topic is there. */
+  private void create(String topic, Caller caller, MetadataImage image) {
+    int replicas = Topics.defaultReplicas(image);
+    broker.control(
+        caller,
+        new CreateTopic(UUID.randomUUID(), topic, 1, replicas, Map.of()),
+        created -> {
+          if (created instanceof Failed failed
+              && failed.error() != ErrorCode.TOPIC_ALREADY_EXISTS) {
+            faults.warn(
+                () -> "Cannot create the topic that a Kafka client asks for: " + failed.message());
+          }
+        });
+  }
+}

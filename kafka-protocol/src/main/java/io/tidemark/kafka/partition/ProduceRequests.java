@@ -1,0 +1,190 @@
+package io.tidemark.kafka.partition;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.kafka.common.Countdown;
+import io.tidemark.kafka.common.Exchange;
+import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.kafka.common.TransactionCalls;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.security.Caller;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes produced batches to the leaders of their partitions without a copy. The leader checks them
+ * like those of native clients.
+ */
+public final class ProduceRequests {
+  private static final Logger LOG = LoggerFactory.getLogger(ProduceRequests.class);
+
+  /** From this one on, clients hear of the leader (KIP-951). */
+  private static final int LEADER_VERSION = 10;
+
+  /** From this one on, the leader adds its partition to the transaction (KIP-890). */
+  private static final int BROKER_ADDS_VERSION = 12;
+
+  private static final int HEADER_BYTES = 61;
+  private static final int ATTRIBUTES = 21;
+  private static final int PRODUCER_ID = 43;
+  private static final int PRODUCER_EPOCH = 51;
+  private static final int TRANSACTIONAL = 0x10;
+
+  private final BrokerApi broker;
+
+  public ProduceRequests(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void answer(ProduceRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    ProduceResponseData response = new ProduceResponseData();
+    produce(
+        request,
+        caller,
+        response,
+        () -> answer.accept(new org.apache.kafka.common.requests.ProduceResponse(response)));
+  }
+
+  /** For acks=0: a client that hears nothing looks for new leaders when its connection ends. */
+  public void write(ProduceRequest request, Caller caller, Exchange exchange) {
+    ProduceResponseData response = new ProduceResponseData();
+    produce(
+        request,
+        caller,
+        response,
+        () -> {
+          Set<Errors> errors = EnumSet.noneOf(Errors.class);
+          response
+              .responses()
+              .forEach(
+                  topic ->
+                      topic
+                          .partitionResponses()
+                          .forEach(each -> errors.add(Errors.forCode(each.errorCode()))));
+          errors.remove(Errors.NONE);
+          if (errors.isEmpty()) {
+            exchange.answerNothing();
+          } else {
+            LOG.info("Records of a Kafka client with acks=0 were not written: {}", errors);
+            exchange.closeConnection();
+          }
+        });
+  }
+
+  private record Write(
+      PartitionId partition, ByteBuffer batch, Errors error, PartitionProduceResponse response) {}
+
+  private void produce(
+      ProduceRequest request, Caller caller, ProduceResponseData response, Runnable done) {
+    Topics topics = new Topics(broker.image());
+    List<Write> writes = new ArrayList<>();
+    for (TopicProduceData topic : request.data().topicData()) {
+      TopicProduceResponse answered =
+          new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
+      response.responses().add(answered);
+      for (PartitionProduceData each : topic.partitionData()) {
+        PartitionProduceResponse partition = new PartitionProduceResponse().setIndex(each.index());
+        answered.partitionResponses().add(partition);
+        PartitionId id = topics.partition(topic.name(), topic.topicId(), each.index());
+        ByteBuffer batch = ((MemoryRecords) each.records()).buffer();
+        Errors error = id == null ? Topics.unknown(topic.name()) : refusal(request);
+        writes.add(new Write(id, batch, error, partition));
+      }
+    }
+
+    Countdown answers = new Countdown(writes.size(), done);
+    for (Write write : writes) {
+      if (write.error() != Errors.NONE) {
+        write.response().setErrorCode(write.error().code()).setBaseOffset(-1);
+        answers.answered();
+        continue;
+      }
+      broker.ask(
+          caller,
+          new io.tidemark.protocol.ProduceRequest(
+              write.partition(),
+              -1,
+              acksOf(request),
+              write.batch(),
+              transactionOf(request, write.batch())),
+          written -> {
+            put(written, request.version(), write.response());
+            answers.answered();
+          });
+    }
+  }
+
+  private static Errors refusal(ProduceRequest request) {
+    if (request.acks() < -1 || request.acks() > 1) {
+      return Errors.INVALID_REQUIRED_ACKS;
+    }
+    String id = request.transactionalId();
+    return id == null || id.isEmpty() || TransactionCalls.isValid(id)
+        ? Errors.NONE
+        : Errors.INVALID_REQUEST;
+  }
+
+  /** Null outside a transaction. The leader checks the batch, and that it matches. */
+  private static TransactionalProducer transactionOf(ProduceRequest request, ByteBuffer batch) {
+    String id = request.transactionalId();
+    int at = batch.position();
+    if (id == null
+        || id.isEmpty()
+        || batch.remaining() < HEADER_BYTES
+        || (batch.getShort(at + ATTRIBUTES) & TRANSACTIONAL) == 0) {
+      return null;
+    }
+    return new TransactionalProducer(
+        id,
+        batch.getLong(at + PRODUCER_ID),
+        batch.getShort(at + PRODUCER_EPOCH),
+        request.version() < BROKER_ADDS_VERSION);
+  }
+
+  private static Acks acksOf(ProduceRequest request) {
+    return switch (request.acks()) {
+      case 0 -> Acks.NONE;
+      case 1 -> Acks.LEADER;
+      default -> Acks.ALL;
+    };
+  }
+
+  private static void put(
+      ProduceResponse written, short version, PartitionProduceResponse response) {
+    response
+        .setErrorCode(KafkaErrors.codeOf(written.error()))
+        .setBaseOffset(written.baseOffset())
+        .setLogStartOffset(written.logStartOffset());
+    if (written.error() != ErrorCode.NONE) {
+      response.setErrorMessage(written.message());
+    }
+    if (written.error() != ErrorCode.NONE && version >= LEADER_VERSION) {
+      CurrentLeader leader = written.currentLeader();
+      response.setCurrentLeader(
+          new LeaderIdAndEpoch()
+              .setLeaderId(leader.leaderId())
+              .setLeaderEpoch(leader.leaderEpoch()));
+    }
+  }
+}

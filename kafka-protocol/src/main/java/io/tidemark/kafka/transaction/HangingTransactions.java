@@ -1,0 +1,141 @@
+package io.tidemark.kafka.transaction;
+
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.kafka.common.Countdown;
+import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.Topics;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.DescribeProducersResponse.ActiveProducer;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.record.TransactionMarker;
+import io.tidemark.security.Caller;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionResponse;
+import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
+import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeProducersRequest;
+import org.apache.kafka.common.requests.DescribeProducersResponse;
+import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
+import org.apache.kafka.common.requests.WriteTxnMarkersRequest.TxnMarkerEntry;
+import org.apache.kafka.common.requests.WriteTxnMarkersResponse;
+
+/** Lets an operator find and abort a transaction that its coordinator does not know (KIP-664). */
+public final class HangingTransactions {
+  private final BrokerApi broker;
+
+  public HangingTransactions(BrokerApi broker) {
+    this.broker = broker;
+  }
+
+  public void describeProducers(
+      DescribeProducersRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    var response = new DescribeProducersResponseData();
+    Countdown answers =
+        new Countdown(
+            request.data().topics().stream().mapToInt(it -> it.partitionIndexes().size()).sum(),
+            () -> answer.accept(new DescribeProducersResponse(response)));
+    Topics topics = new Topics(broker.image());
+    for (var topic : request.data().topics()) {
+      TopicResponse answered = new TopicResponse().setName(topic.name());
+      response.topics().add(answered);
+      for (int index : topic.partitionIndexes()) {
+        PartitionResponse result = new PartitionResponse().setPartitionIndex(index);
+        answered.partitions().add(result);
+        PartitionId id = topics.partition(topic.name(), Uuid.ZERO_UUID, index);
+        if (id == null) {
+          result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+          answers.answered();
+          continue;
+        }
+        broker.ask(
+            caller,
+            new io.tidemark.protocol.DescribeProducersRequest(id),
+            found -> {
+              result.setErrorCode(KafkaErrors.codeOf(found.error()));
+              found.producers().forEach(it -> result.activeProducers().add(stateOf(it)));
+              answers.answered();
+            });
+      }
+    }
+  }
+
+  /**
+   * The log keeps no time per producer. So the tool checks every open transaction with its
+   * coordinator.
+   */
+  private static ProducerState stateOf(ActiveProducer producer) {
+    return new ProducerState()
+        .setProducerId(producer.id())
+        .setProducerEpoch(producer.epoch())
+        .setLastSequence(producer.lastSequence())
+        .setLastTimestamp(-1)
+        .setCoordinatorEpoch(producer.coordinatorEpoch())
+        .setCurrentTxnStartOffset(producer.openFrom());
+  }
+
+  /** Only a coordinator commits, so this writes abort markers only. */
+  public void abort(
+      WriteTxnMarkersRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    if (!broker.allows(caller, Access.cluster(Operation.ALTER))
+        || request.data().markers().stream().anyMatch(it -> it.transactionResult())) {
+      answer.accept(request.getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
+      return;
+    }
+    Map<Long, Map<TopicPartition, Errors>> errors = new HashMap<>();
+    List<TxnMarkerEntry> markers = request.markers();
+    markers.forEach(it -> errors.put(it.producerId(), new ConcurrentHashMap<>()));
+    Countdown answers =
+        new Countdown(
+            markers.stream().mapToInt(it -> it.partitions().size()).sum(),
+            () -> answer.accept(new WriteTxnMarkersResponse(errors)));
+    for (TxnMarkerEntry marker : markers) {
+      for (TopicPartition partition : marker.partitions()) {
+        abort(
+            caller,
+            marker,
+            partition,
+            error -> {
+              errors
+                  .get(marker.producerId())
+                  .put(partition, Errors.forCode(KafkaErrors.codeOf(error)));
+              answers.answered();
+            });
+      }
+    }
+  }
+
+  private void abort(
+      Caller caller, TxnMarkerEntry entry, TopicPartition partition, Consumer<ErrorCode> reply) {
+    PartitionId id =
+        new Topics(broker.image())
+            .partition(partition.topic(), Uuid.ZERO_UUID, partition.partition());
+    if (id == null || partition.topic().equals(TopicName.TRANSACTIONS)) {
+      reply.accept(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      return;
+    }
+    var write =
+        new WriteMarkerRequest(
+            id,
+            new TransactionMarker(
+                entry.producerId(), entry.producerEpoch(), false, entry.coordinatorEpoch()),
+            true);
+    // With the rights of the application, and the name of the client for the audit log.
+    broker.ask(
+        new Caller(Caller.Kind.APPLICATION, caller.principal(), caller.host()),
+        write,
+        written -> reply.accept(written.error()));
+  }
+}

@@ -1,0 +1,94 @@
+package io.tidemark.protocol;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupRequest.Heartbeat;
+
+/** Finds the partition for a group's requests, and validates requests. */
+public final class GroupRequests {
+  private static final int MAX_ID_LENGTH = 249;
+  private static final int MAX_MEMBER_ID_LENGTH = 128;
+  private static final int MAX_TOPICS = 1_000;
+  static final int MAX_PARTITIONS = 10_000;
+
+  /** As Kafka's {@code offset.metadata.max.bytes}. */
+  private static final int MAX_METADATA_LENGTH = 4_096;
+
+  /** With a shorter timeout, a pause of a healthy member would look like its death. */
+  public static final int MIN_SESSION_TIMEOUT_MS = 1_000;
+
+  public static final int MAX_SESSION_TIMEOUT_MS = 300_000;
+
+  private GroupRequests() {}
+
+  /** The partition of the internal topic whose leader coordinates this group. */
+  public static int partitionOf(String groupId, int partitions) {
+    return Math.floorMod(groupId.hashCode(), partitions);
+  }
+
+  /** The partition of the internal topic whose leader answers this request. */
+  public static int partitionFor(GroupRequest request, int partitions) {
+    return request instanceof GroupRequest.ListGroups list
+        ? list.partition()
+        : partitionOf(request.groupId(), partitions);
+  }
+
+  /** Null when the request has a valid group ID, or needs none. */
+  public static GroupResponse refuseId(GroupRequest request) {
+    String id = request.groupId();
+    boolean mayBeEmpty =
+        request instanceof GroupRequest.ListGroups || request instanceof GroupRequest.WriteMarker;
+    return id != null && id.length() <= MAX_ID_LENGTH && (mayBeEmpty || !id.isEmpty())
+        ? null
+        : request.refused(
+            ErrorCode.INVALID_GROUP_ID,
+            "invalid group id '%s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
+  }
+
+  /** Describes why the request is invalid; null for a valid one. */
+  public static String faultOf(Heartbeat heartbeat) {
+    String id = heartbeat.memberId();
+    if (id == null || id.isEmpty() || id.length() > MAX_MEMBER_ID_LENGTH) {
+      return "invalid member id '%s'; allowed: 1 to %d characters"
+          .formatted(id, MAX_MEMBER_ID_LENGTH);
+    }
+    if (heartbeat.topics() == null
+        || heartbeat.topics().isEmpty()
+        || heartbeat.topics().size() > MAX_TOPICS) {
+      return "member '%s' must subscribe to between 1 and %d topics".formatted(id, MAX_TOPICS);
+    }
+    if (heartbeat.held() == null || heartbeat.held().size() > MAX_PARTITIONS) {
+      return "the heartbeat of member '%s' must list the partitions that it holds, at most %d"
+          .formatted(id, MAX_PARTITIONS);
+    }
+    return faultOfSession(heartbeat.sessionTimeoutMs());
+  }
+
+  /** Describes why the session timeout is invalid; null for a valid one. */
+  public static String faultOfSession(int timeout) {
+    if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > MAX_SESSION_TIMEOUT_MS) {
+      return "invalid session timeout of %d ms; allowed: %d to %d"
+          .formatted(timeout, MIN_SESSION_TIMEOUT_MS, MAX_SESSION_TIMEOUT_MS);
+    }
+    return null;
+  }
+
+  /** Describes why the request is invalid; null for a valid one. */
+  public static String faultOf(CommitOffsets commit) {
+    if (commit.memberId() == null
+        || commit.offsets() == null
+        || commit.offsets().size() > MAX_PARTITIONS) {
+      return "a commit must have a member id and between 1 and %d offsets"
+          .formatted(MAX_PARTITIONS);
+    }
+    for (CommittedOffset offset : commit.offsets()) {
+      if (offset.partition() == null
+          || offset.offset() < 0
+          || offset.metadata().length() > MAX_METADATA_LENGTH) {
+        return "a commit of %s; allowed: offsets from 0, and up to %d characters beside each"
+            .formatted(offset, MAX_METADATA_LENGTH);
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,66 @@
+package io.tidemark.security;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.WriteMarkerRequest;
+import java.util.EnumSet;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs who has created, changed or deleted something, to the logger {@code io.tidemark.audit}. */
+final class AuditLog {
+  private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.audit");
+  private static final Set<Operation> CHANGES =
+      EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
+
+  private final RareLog denials = new RareLog(LOG);
+
+  static boolean covers(Caller caller, Access access, Request<?> request) {
+    boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
+    boolean isForcedAbort = request instanceof WriteMarkerRequest && !caller.principal().isEmpty();
+    return isForcedAbort || CHANGES.contains(access.operation()) && !isDryRun;
+  }
+
+  /**
+   * A request that timed out or lost its leader may have had its effect, so it gets a line, too.
+   */
+  void answered(Caller caller, Access access, Request<?> request, ErrorCode error) {
+    if (error == ErrorCode.NONE
+        || error == ErrorCode.REQUEST_TIMED_OUT
+        || error == ErrorCode.NOT_CONTROLLER
+        || error == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+      String line =
+          RareLog.oneLine(
+              "%s: %s: %s: %s"
+                  .formatted(
+                      nameOf(caller),
+                      access,
+                      error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
+                      textOf(request)));
+      LOG.info(line);
+    }
+  }
+
+  private static Object textOf(Request<?> request) {
+    return request instanceof ControllerRequest.CreateTopic it && it.assignment().isEmpty()
+        ? "%d partitions, replication factor %d, settings %s"
+            .formatted(it.partitions(), it.replicationFactor(), it.configs())
+        : request;
+  }
+
+  void denied(Caller caller, Access access) {
+    denials.warn(() -> "%s: %s: denied".formatted(nameOf(caller), access));
+  }
+
+  private static String nameOf(Caller caller) {
+    return switch (caller.principal().isEmpty() ? caller.kind() : Caller.Kind.CLIENT) {
+      case APPLICATION -> "The application";
+      case NODE -> "The node at " + caller.host();
+      case CLIENT -> caller.user() + " at " + caller.host();
+    };
+  }
+}

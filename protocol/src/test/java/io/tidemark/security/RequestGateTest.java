@@ -1,0 +1,95 @@
+package io.tidemark.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest.AddVoter;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.GroupRequest.FetchOffsets;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsRequest.Position;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Response;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class RequestGateTest {
+  private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
+  private static final Caller CLIENT = new Caller(Caller.Kind.CLIENT, "alice", "10.0.0.1");
+
+  private final List<Response> answers = new ArrayList<>();
+  private final List<Access> asked = new ArrayList<>();
+  private final RequestGate gate = gate(true);
+
+  private RequestGate gate(boolean allowed) {
+    return new RequestGate(
+        (caller, access) -> {
+          asked.add(access);
+          return allowed;
+        },
+        partition -> partition.equals(ORDERS) ? "orders" : "");
+  }
+
+  private static FetchRequest fetch() {
+    return FetchRequest.reader(ORDERS, 1, 0, 0, 100);
+  }
+
+  @Test
+  void a_request_is_authorized_once_and_counted_when_it_is_answered() {
+    List<java.util.function.Consumer<FetchResponse>> open = new ArrayList<>();
+    gate.pass(CLIENT, fetch(), answers::add, open::add);
+
+    assertEquals(List.of(Access.topic(Operation.READ, "orders")), asked);
+    assertEquals(0, counts().get("Fetch").answered());
+
+    open.get(0).accept(FetchResponse.of(0, 0, 1, 1));
+    gate.pass(
+        CLIENT,
+        fetch(),
+        answers::add,
+        answer -> answer.accept(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 1)));
+
+    RequestCount count = counts().get("Fetch");
+    assertEquals(2, answers.size());
+    assertEquals(2, count.answered());
+    assertEquals(1, count.errors());
+    assertTrue(count.times().sumNanos() > 0);
+  }
+
+  private Map<String, RequestCount> counts() {
+    return gate.counts().stream().collect(Collectors.toMap(RequestCount::request, it -> it));
+  }
+
+  @Test
+  void what_is_not_allowed_goes_no_further_and_the_answer_says_what_it_was() {
+    RequestGate closed = gate(false);
+    ListOffsetsRequest list = new ListOffsetsRequest(ORDERS, 1, Position.LATEST, -1);
+
+    closed.<ListOffsetsResponse>pass(CLIENT, list, answers::add, this::neverCalled);
+    closed.pass(CLIENT, new FetchOffsets("billing"), answers::add, this::neverCalled);
+    closed.pass(CLIENT, new AddVoter(4), answers::add, this::neverCalled);
+
+    assertEquals(
+        List.of(
+            ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+            ErrorCode.GROUP_AUTHORIZATION_FAILED,
+            ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
+        answers.stream().map(Response::error).toList());
+    assertTrue(answers.get(1).toString().contains("alice"), answers::toString);
+    assertTrue(answers.get(1).toString().contains("DESCRIBE GROUP 'billing'"), answers::toString);
+    assertEquals(3, closed.counts().stream().mapToLong(RequestCount::errors).sum());
+  }
+
+  private void neverCalled(Object answer) {
+    throw new AssertionError("a refused request was carried out");
+  }
+}

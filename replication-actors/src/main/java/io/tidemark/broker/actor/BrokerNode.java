@@ -1,0 +1,403 @@
+package io.tidemark.broker.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.broker.BrokerCore;
+import io.tidemark.broker.BrokerEffect;
+import io.tidemark.broker.BrokerInput;
+import io.tidemark.broker.BrokerStatus;
+import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
+import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
+import io.tidemark.controller.actor.ControllerReplica.VotersKnown;
+import io.tidemark.coordinator.actor.CoordinatorsActor;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.replica.actor.LocalReplicas;
+import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.replica.actor.PeerLocator;
+import io.tidemark.replica.actor.ReplicaNotice;
+import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaErased;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.actor.ReplicaNotice.ViewTaken;
+import io.tidemark.security.RequestGate;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.AskController;
+import io.tidemark.wire.BrokerMessage.AskGroup;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.BrokerMessage.DescribeReplica;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.FindReplica;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.wire.BrokerMessage.ListTopics;
+import io.tidemark.wire.Callers;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * A node's broker as an actor. It converts messages to inputs of {@link BrokerCore} and executes
+ * the effects. It also forwards messages for replicas and group coordinators.
+ */
+public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
+
+  /** Another broker's process was seen to end. */
+  public record PeerDied(int brokerId, UUID incarnation) implements BrokerMessage.Local {}
+
+  /** Starts a controlled shutdown: the broker hands over its leaderships and leaves all ISRs. */
+  public record Leave(ActorRef<Left> replyTo) implements BrokerMessage.Local {}
+
+  /**
+   * A request from this process to the controller, which has already passed the {@link
+   * RequestGate}.
+   */
+  record Control(ControllerRequest request, Consumer<ControllerResponse> answer)
+      implements BrokerMessage.Local {}
+
+  /**
+   * A request from this process to a group's coordinator, which has already passed the {@link
+   * RequestGate}.
+   */
+  record Group(GroupRequest request, Consumer<GroupResponse> answer)
+      implements BrokerMessage.Local {}
+
+  /** Requests the state of this broker, for monitoring. */
+  record Inspect(MetadataImage image, Consumer<BrokerStatus> answer)
+      implements BrokerMessage.Local {}
+
+  /** The controlled shutdown is complete. */
+  public record Left() {}
+
+  private record ControllerSaid(ControllerAnswered answer) implements BrokerMessage.Local {}
+
+  private record LogTaken(PartitionId partition, Throwable failure)
+      implements BrokerMessage.Local {}
+
+  private record Tick() implements BrokerMessage.Local {}
+
+  /** Starts or finds this node's replicas through sharding. */
+  @FunctionalInterface
+  public interface Replicas {
+    void tell(PartitionId partition, ReplicaMessage message);
+  }
+
+  /**
+   * @param registration describes this broker
+   * @param running the replicas that run on this node
+   * @param stored replicas with data on this node's disk
+   * @param imageObserver receives each new metadata image first; must not block
+   * @param controllerObserver receives the address of each new controller, or null for none; must
+   *     not block
+   * @param voters number of voters in the controller quorum, which is the minimum number of brokers
+   * @param groups settings of the group coordinators
+   * @param gate checks each request from outside
+   * @param refused called once with the reason if this broker's directory belongs to another
+   *     cluster
+   */
+  public record Setup(
+      RegisterBroker registration,
+      Replicas replicas,
+      LocalReplicas running,
+      List<PartitionId> stored,
+      LogShelf shelf,
+      Consumer<MetadataImage> imageObserver,
+      Consumer<String> controllerObserver,
+      int voters,
+      GroupSettings groups,
+      PeerLocator locator,
+      RequestGate gate,
+      Consumer<String> refused) {}
+
+  private final Replicas replicas;
+  private final int self;
+  private final Consumer<MetadataImage> imageObserver;
+  private final Consumer<String> controllerObserver;
+  private final Consumer<String> refused;
+  private final LocalReplicas running;
+  private final LogShelf shelf;
+  private final BrokerCore core;
+  private final ClockCheck clock = new ClockCheck();
+  private final StatusBoard board = new StatusBoard();
+  private final ActorRef<ControllerAnswered> answers;
+  private final ActorRef<CoordinatorsActor.Command> coordinators;
+  private final RequestGate gate;
+  private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
+  private final List<ActorRef<Left>> leaving = new ArrayList<>();
+
+  /** The damaged logs that are currently being moved. */
+  private final Set<PartitionId> taking = new HashSet<>();
+
+  private final long origin = System.nanoTime();
+  private Consumer<ReplicaMessage.ControllerAsk> controller;
+  private long nextToken;
+
+  private BrokerNode(
+      ActorContext<BrokerMessage> context, TimerScheduler<BrokerMessage> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(BrokerNode.class);
+    this.replicas = setup.replicas();
+    this.self = setup.registration().brokerId();
+    this.imageObserver = setup.imageObserver();
+    this.controllerObserver = setup.controllerObserver();
+    this.gate = setup.gate();
+    this.refused = setup.refused();
+    this.running = setup.running();
+    this.shelf = setup.shelf();
+    this.core =
+        new BrokerCore(
+            new BrokerCore.Setup(
+                setup.registration(),
+                setup.stored(),
+                shelf.content(),
+                setup.voters(),
+                UUID::randomUUID));
+    ActorRef<BrokerMessage> broker = context.getSelf();
+    shelf.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
+    this.answers = context.messageAdapter(ControllerAnswered.class, ControllerSaid::new);
+    this.coordinators =
+        context.spawn(
+            CoordinatorsActor.create(
+                new CoordinatorsActor.Setup(
+                    self,
+                    setup.groups(),
+                    (request, answer) -> running.ask(request, true, answer::accept),
+                    setup.locator(),
+                    (request, answer) -> broker.tell(new Control(request, answer::accept)))),
+            "coordinators");
+    timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));
+  }
+
+  public static Behavior<BrokerMessage> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new BrokerNode(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<BrokerMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(ImageChanged.class, this::onImageChanged)
+        .onMessage(ControllerMoved.class, this::onControllerMoved)
+        .onMessage(DescribeTopic.class, this::onDescribeTopic)
+        .onMessage(ListTopics.class, this::onListTopics)
+        .onMessage(FindReplica.class, this::onFindReplica)
+        .onMessage(DescribeReplica.class, this::onDescribeReplica)
+        .onMessage(AskController.class, this::onAskController)
+        .onMessage(AskGroup.class, this::onAskGroup)
+        .onMessage(Control.class, this::onControl)
+        .onMessage(ReplicaNotice.AskCoordinator.class, this::onAskCoordinator)
+        .onMessage(Group.class, this::onGroup)
+        .onMessage(ControllerSaid.class, this::onControllerSaid)
+        .onMessage(ViewTaken.class, it -> run(new BrokerInput.ViewTaken(it.partition(), it.view())))
+        .onMessage(
+            ReplicaFailed.class,
+            it ->
+                run(
+                    new BrokerInput.ReplicaFailed(
+                        it.partition(), it.ledEpoch(), it.reason(), it.damaged())))
+        .onMessage(
+            DamageFound.class, it -> run(new BrokerInput.DamageFound(it.partition(), it.reason())))
+        .onMessage(LogTaken.class, this::onLogTaken)
+        .onMessage(
+            ReplicaRecovered.class, it -> run(new BrokerInput.ReplicaRecovered(it.partition())))
+        .onMessage(ReplicaErased.class, it -> run(new BrokerInput.ReplicaErased(it.partition())))
+        .onMessage(
+            PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
+        .onMessage(VotersKnown.class, this::onVotersKnown)
+        .onMessage(Inspect.class, this::onInspect)
+        .onMessage(Leave.class, this::onLeave)
+        .onMessage(Tick.class, this::onTick)
+        .build();
+  }
+
+  private Behavior<BrokerMessage> onImageChanged(ImageChanged changed) {
+    imageObserver.accept(changed.image());
+    coordinators.tell(new CoordinatorsActor.ImageChanged(changed.image()));
+    return run(new BrokerInput.MetadataChanged(changed.image()));
+  }
+
+  private Behavior<BrokerMessage> onControllerMoved(ControllerMoved moved) {
+    controller = moved.transport();
+    board.controllerMoved(moved.leader());
+    controllerObserver.accept(moved.address());
+    return run(new BrokerInput.ControllerMoved(moved.leader(), controller != null));
+  }
+
+  private Behavior<BrokerMessage> onDescribeTopic(DescribeTopic ask) {
+    ask.replyTo().tell(core.describe(ask.topic()));
+    return run(new BrokerInput.TopicWanted(ask.topic()));
+  }
+
+  private Behavior<BrokerMessage> onListTopics(ListTopics ask) {
+    ask.replyTo().tell(core.topics(ask.after()));
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onAskGroup(AskGroup ask) {
+    gate.pass(
+        Callers.of(ask.replyTo()),
+        ask.request(),
+        response -> ask.replyTo().tell(new GroupAnswered(ask.requestId(), response)),
+        answer -> onGroup(new Group(ask.request(), answer)));
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onGroup(Group ask) {
+    coordinators.tell(
+        new CoordinatorsActor.Asked(ask.request(), it -> ask.answer().accept((GroupResponse) it)));
+    return run(new BrokerInput.TopicWanted(TopicName.GROUPS));
+  }
+
+  private Behavior<BrokerMessage> onAskCoordinator(ReplicaNotice.AskCoordinator ask) {
+    coordinators.tell(new CoordinatorsActor.Asked(ask.request(), ask.answer()));
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onFindReplica(FindReplica find) {
+    // Only the broker may restart a replica whose log has failed.
+    if (find.brokerId() == self && core.failureOf(find.partition()) == null) {
+      replicas.tell(find.partition(), new ReplicaMessage.Locate(find.replyTo()));
+    }
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onDescribeReplica(DescribeReplica ask) {
+    String failure = core.failureOf(ask.partition());
+    if (failure == null) {
+      replicas.tell(ask.partition(), new ReplicaMessage.Describe(ask.replyTo()));
+    } else {
+      ask.replyTo().tell(ReplicaMessage.Described.offline(ask.partition(), self, failure));
+    }
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onAskController(AskController ask) {
+    gate.pass(
+        Callers.of(ask.replyTo()),
+        ask.request(),
+        response -> ask.replyTo().tell(new ControllerAnswered(ask.requestId(), response)),
+        answer -> onControl(new Control(ask.request(), answer)));
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onControl(Control ask) {
+    long token = nextToken++;
+    pendingRequests.put(token, ask.answer());
+    return run(new BrokerInput.Requested(token, ask.request()));
+  }
+
+  private Behavior<BrokerMessage> onControllerSaid(ControllerSaid said) {
+    clock
+        .compare(said.answer().clockMs(), System.currentTimeMillis())
+        .ifPresent(report -> getContext().getLog().warn(report));
+    return run(
+        new BrokerInput.ControllerAnswered(said.answer().requestId(), said.answer().response()));
+  }
+
+  private Behavior<BrokerMessage> onVotersKnown(VotersKnown known) {
+    board.votersKnown(known.voters());
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onInspect(Inspect inspect) {
+    var states =
+        inspect.image().partitionsOn(self).stream()
+            .map(it -> running.status(it, core.failureOf(it), core.isDamaged(it)));
+    inspect.answer().accept(board.status(states.toList()));
+    return this;
+  }
+
+  private Behavior<BrokerMessage> onLeave(Leave leave) {
+    leaving.add(leave.replyTo());
+    return run(new BrokerInput.LeaveRequested());
+  }
+
+  private Behavior<BrokerMessage> run(BrokerInput input) {
+    core.on(input, System.nanoTime() - origin).forEach(this::perform);
+    return this;
+  }
+
+  private void perform(BrokerEffect effect) {
+    if (effect instanceof BrokerEffect.AskController ask) {
+      controller.accept(new ReplicaMessage.ControllerAsk(ask.requestId(), ask.request(), answers));
+    } else if (effect instanceof BrokerEffect.Answer answer) {
+      pendingRequests.remove(answer.token()).accept(answer.response());
+    } else if (effect instanceof BrokerEffect.TakeView take) {
+      replicas.tell(take.view().partition(), new PartitionReplica.TakeView(take.view()));
+    } else if (effect instanceof BrokerEffect.Remove remove) {
+      replicas.tell(remove.partition(), new PartitionReplica.Remove());
+    } else if (effect instanceof BrokerEffect.Stop stop) {
+      replicas.tell(stop.partition(), new PartitionReplica.Stop());
+    } else if (effect instanceof BrokerEffect.SetAside aside) {
+      setAside(aside.partition());
+    } else if (effect instanceof BrokerEffect.DeleteAside delete) {
+      shelf.delete(delete.partition());
+    } else if (effect instanceof BrokerEffect.Left) {
+      leaving.forEach(waiting -> waiting.tell(new Left()));
+      leaving.clear();
+    } else if (effect instanceof BrokerEffect.Refused refusal) {
+      refused.accept(refusal.reason());
+    } else if (effect instanceof BrokerEffect.Report report) {
+      report(report);
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private Behavior<BrokerMessage> onTick(Tick tick) {
+    if (shelf.isFull()) {
+      run(new BrokerInput.DiskFull());
+    }
+    return run(new BrokerInput.TimePassed());
+  }
+
+  /** Moves one log at a time, and only after its replica has stopped. */
+  private void setAside(PartitionId partition) {
+    ActorRef<ReplicaMessage> replica = running.find(partition);
+    if (replica != null) {
+      replica.tell(new PartitionReplica.Stop());
+    } else if (taking.add(partition)) {
+      getContext()
+          .pipeToSelf(shelf.take(partition), (done, failure) -> new LogTaken(partition, failure));
+    }
+  }
+
+  /** After a failure, the core requests it again. */
+  private Behavior<BrokerMessage> onLogTaken(LogTaken taken) {
+    taking.remove(taken.partition());
+    if (taken.failure() != null) {
+      String message = "Cannot move the damaged log of {} to a separate folder; retrying";
+      getContext().getLog().warn(message, core.nameOf(taken.partition()), taken.failure());
+      return this;
+    }
+    return run(new BrokerInput.WasSetAside(taken.partition()));
+  }
+
+  private void report(BrokerEffect.Report report) {
+    board.reported(report, System.currentTimeMillis());
+    if (report.error()) {
+      getContext().getLog().error(report.message());
+    } else {
+      getContext().getLog().info(report.message());
+    }
+  }
+}

@@ -1,0 +1,222 @@
+package io.tidemark.broker.actor;
+
+import akka.actor.Cancellable;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.AskPattern;
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.broker.BrokerStatus;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.replica.DelayedWakeUps.WakeUp;
+import io.tidemark.replica.actor.LocalReplicas;
+import io.tidemark.replica.actor.PartitionReplica.AwaitRecords;
+import io.tidemark.security.Caller;
+import io.tidemark.security.RequestGate;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.DescribeReplica;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The API of this process's broker. It forwards each request to the responsible actor. */
+public final class LocalBroker implements BrokerApi {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalBroker.class);
+
+  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+
+  private final ActorSystem<?> system;
+  private final Consumer<BrokerMessage> broker;
+  private final LocalReplicas replicas;
+  private final Supplier<MetadataImage> image;
+  private final RequestGate gate;
+
+  /**
+   * @param broker receives the messages for the broker's actor
+   * @param image returns the broker's current metadata
+   */
+  public LocalBroker(
+      ActorSystem<?> system,
+      Consumer<BrokerMessage> broker,
+      LocalReplicas replicas,
+      Supplier<MetadataImage> image,
+      RequestGate gate) {
+    this.system = system;
+    this.broker = broker;
+    this.replicas = replicas;
+    this.image = image;
+    this.gate = gate;
+  }
+
+  @Override
+  public MetadataImage image() {
+    return image.get();
+  }
+
+  @Override
+  public <A extends ReplicaResponse> void ask(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
+    gate.pass(caller, request, guarded(answer), counted -> replicas.ask(request, counted));
+  }
+
+  @Override
+  public void await(
+      Map<PartitionId, Long> beyond,
+      IsolationLevel isolation,
+      Duration limit,
+      Consumer<Optional<PartitionId>> ready) {
+    AtomicBoolean isOver = new AtomicBoolean();
+    Consumer<Optional<PartitionId>> woken = guarded(ready);
+    Cancellable timer =
+        system
+            .scheduler()
+            .scheduleOnce(
+                limit,
+                () -> once(isOver, () -> woken.accept(Optional.empty())),
+                system.executionContext());
+    beyond.forEach(
+        (partition, offset) -> {
+          Runnable wake =
+              () ->
+                  once(
+                      isOver,
+                      () -> {
+                        // Otherwise the timer keeps the caller's answer in memory until it fires.
+                        timer.cancel();
+                        woken.accept(Optional.of(partition));
+                      });
+          ActorRef<ReplicaMessage> replica = replicas.find(partition);
+          if (replica == null) {
+            wake.run();
+          } else {
+            replica.tell(new AwaitRecords(offset, isolation, wakeUp(isOver, wake)));
+          }
+        });
+  }
+
+  /** A module's fault stays its own: it must not end the replica that answers. */
+  private static <T> Consumer<T> guarded(Consumer<T> answer) {
+    return response -> {
+      try {
+        answer.accept(response);
+      } catch (RuntimeException e) {
+        LOG.error("A module of this node failed when it got the broker's answer {}", response, e);
+      }
+    };
+  }
+
+  private static void once(AtomicBoolean isOver, Runnable action) {
+    if (isOver.compareAndSet(false, true)) {
+      action.run();
+    }
+  }
+
+  private static WakeUp wakeUp(AtomicBoolean isOver, Runnable wake) {
+    return new WakeUp() {
+      @Override
+      public void wake() {
+        wake.run();
+      }
+
+      @Override
+      public boolean isOver() {
+        return isOver.get();
+      }
+    };
+  }
+
+  @Override
+  public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
+    gate.pass(
+        caller,
+        request,
+        guarded(answer),
+        counted -> broker.accept(new BrokerNode.Group(request, counted)));
+  }
+
+  @Override
+  public void control(
+      Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
+    gate.pass(
+        caller,
+        request,
+        guarded(answer),
+        counted -> broker.accept(new BrokerNode.Control(request, counted)));
+  }
+
+  @Override
+  public boolean allows(Caller caller, Access access) {
+    return gate.allows(caller, access);
+  }
+
+  @Override
+  public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
+    // Consumers find their group's coordinator by the leaders of the internal topic.
+    if (topic == null || TopicName.isInternal(topic) || mayDescribe(caller, topic)) {
+      this.<TopicDescribed>describe(
+          replyTo -> new DescribeTopic(topic, replyTo),
+          found -> answer.accept(found.orElseGet(() -> TopicDescribed.notReady(topic))));
+    } else {
+      answer.accept(TopicDescribed.failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, topic));
+    }
+  }
+
+  @Override
+  public void describeReplica(
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
+    Topic topic = image().topicsById().get(partition.topicId());
+    if (topic != null && mayDescribe(caller, topic.name())) {
+      describe(replyTo -> new DescribeReplica(partition, replyTo), answer);
+    } else {
+      answer.accept(Optional.empty());
+    }
+  }
+
+  private boolean mayDescribe(Caller caller, String topic) {
+    return allows(caller, Access.topic(Operation.DESCRIBE, topic));
+  }
+
+  /**
+   * The ask only provides the ref for the answer, because the broker's own ref is not known here.
+   */
+  private <A> void describe(
+      Function<ActorRef<A>, BrokerMessage> question, Consumer<Optional<A>> answer) {
+    AskPattern.<Object, A>ask(
+            system.ignoreRef(),
+            replyTo -> {
+              broker.accept(question.apply(replyTo));
+              return replyTo;
+            },
+            DESCRIBE,
+            system.scheduler())
+        .whenCompleteAsync(
+            (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)),
+            system.executionContext());
+  }
+
+  @Override
+  public void status(Consumer<BrokerStatus> answer) {
+    broker.accept(new BrokerNode.Inspect(image(), guarded(answer)));
+  }
+}

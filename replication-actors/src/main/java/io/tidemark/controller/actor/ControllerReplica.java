@@ -1,0 +1,504 @@
+package io.tidemark.controller.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.ControllerCore;
+import io.tidemark.controller.ControllerEffect;
+import io.tidemark.controller.ControllerInput;
+import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.Refusal;
+import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.LogSnapshot;
+import io.tidemark.log.PartitionLog;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataFeed;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.QuorumMessage.HelloResponse;
+import io.tidemark.protocol.QuorumMessage.VoteResponse;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.quorum.QuorumCore;
+import io.tidemark.quorum.QuorumEffect;
+import io.tidemark.quorum.QuorumInput;
+import io.tidemark.quorum.QuorumMember;
+import io.tidemark.quorum.QuorumSettings;
+import io.tidemark.quorum.VoterChange;
+import io.tidemark.replica.PendingRequests;
+import io.tidemark.replica.actor.DeadlineTimer;
+import io.tidemark.replica.actor.LogAccess;
+import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.replica.actor.ReadAnswers;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.ReplicaMessage.HelloReply;
+import io.tidemark.wire.ReplicaMessage.QuorumAsk;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * A node's member of the controller quorum, either a voter or an observer. This actor runs {@link
+ * QuorumCore}, and also {@link ControllerCore} while it leads. It sends committed metadata to this
+ * node's broker.
+ *
+ * <p>It stops when its log fails. After a restart, it recovers the state that is on disk.
+ */
+public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
+  /** Path of a node's quorum member. */
+  public static final String PATH = "/system/tidemark/controller";
+
+  /** Tells this node's broker the metadata that this node has applied. */
+  public record ImageChanged(MetadataImage image) implements BrokerMessage.Local {}
+
+  /**
+   * Tells this node's broker which node leads the controller quorum.
+   *
+   * @param leader −1 for none
+   * @param address of the leader's node; null when there is no leader or its address is unknown
+   * @param transport sends requests to the controller, from any thread; null without an address
+   */
+  public record ControllerMoved(
+      int leader, String address, Consumer<ReplicaMessage.ControllerAsk> transport)
+      implements BrokerMessage.Local {}
+
+  /** Tells this node's broker who votes. */
+  public record VotersKnown(List<Voter> voters) implements BrokerMessage.Local {}
+
+  /** Another node saw the end of this broker's process. */
+  public record Suspect(int voterId) implements ReplicaMessage.Local {}
+
+  /** The operator confirms that the cluster never had a quorum, so this node creates it. */
+  public record CreateQuorum() implements ReplicaMessage.Local {}
+
+  /** This node is about to stop, so another one should lead. */
+  public record Resign() implements ReplicaMessage.Local {}
+
+  private record LogSaid(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
+
+  private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private record AddLateVoter() implements ReplicaMessage.Local {}
+
+  private record ControllerTick() implements ReplicaMessage.Local {}
+
+  /**
+   * @param clusterId returns the cluster of this node's directory; null while it has none
+   * @param broker receives each new metadata image, and changes of the controller
+   */
+  public record Setup(
+      QuorumMember member,
+      QuorumSettings quorum,
+      ControllerSettings controller,
+      LogAccess.Place place,
+      Supplier<UUID> clusterId,
+      ActorRef<BrokerMessage> broker) {}
+
+  private static final Duration CONTROLLER_TICK = Duration.ofMillis(50);
+  private static final Duration LATE_VOTER_TICK = Duration.ofSeconds(1);
+
+  private final Setup setup;
+  private final TimerScheduler<ReplicaMessage> timers;
+  private final QuorumCore quorum;
+  private final ControllerCore controller;
+  private final LogAccess log;
+  private final PendingRequests pendingRequests = new PendingRequests();
+  private final ReadAnswers reads;
+  private final DeadlineTimer deadline;
+  private final QuorumTransport transport;
+  private final LateVoters lateVoters;
+  private final CommittedMetadata metadata;
+  private QuorumEffect.Led led;
+  private boolean active;
+
+  private ControllerReplica(
+      ActorContext<ReplicaMessage> context, TimerScheduler<ReplicaMessage> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(ControllerReplica.class);
+    this.setup = setup;
+    this.timers = timers;
+    this.quorum = new QuorumCore(setup.member(), setup.quorum());
+    this.controller = new ControllerCore(setup.controller());
+    this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
+    this.transport = new QuorumTransport(context, quorum::addressOf, setup.clusterId());
+    this.lateVoters = new LateVoters(setup.member());
+    this.log =
+        new LogAccess(
+            context,
+            setup.place(),
+            PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
+            context.messageAdapter(PartitionLog.Notice.class, LogSaid::new));
+    this.metadata = new CommittedMetadata(context, quorum, log, this::imageChanged);
+    this.reads =
+        new ReadAnswers(
+            context, () -> "the metadata log", setup.member().self(), log, pendingRequests);
+  }
+
+  public static Behavior<ReplicaMessage> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new ControllerReplica(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<ReplicaMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(ReplicaMessage.Ask.class, this::onAsk)
+        .onMessage(QuorumAsk.class, m -> transport.isForeign(m.clusterId()) ? this : onAsk(m.ask()))
+        .onMessage(
+            ReplicaMessage.Reply.class,
+            m -> run(new QuorumInput.Answered(m.requestId(), m.response())))
+        .onMessage(LogSaid.class, this::onLogSaid)
+        .onMessage(ReplicaMessage.ControllerAsk.class, this::onControllerAsk)
+        .onMessage(TimePassed.class, this::onTimePassed)
+        .onMessage(ControllerTick.class, m -> control(new ControllerInput.Tick()))
+        .onMessage(CommittedMetadata.WasRead.class, this::onMetadataRead)
+        .onMessage(QuorumTransport.LogEnd.class, m -> control(m.report()))
+        .onMessage(ReadAnswers.WasRead.class, this::onWasRead)
+        .onMessage(ReplicaMessage.Vote.class, this::onVote)
+        .onMessage(
+            ReplicaMessage.VoteReply.class, m -> run(new QuorumInput.VoteAnswered(m.response())))
+        .onMessage(ReplicaMessage.Begin.class, m -> run(new QuorumInput.BeginArrived(m.message())))
+        .onMessage(ReplicaMessage.End.class, m -> run(new QuorumInput.EndArrived(m.message())))
+        .onMessage(ReplicaMessage.Hello.class, this::onHello)
+        .onMessage(HelloReply.class, this::onHelloReply)
+        .onMessage(Suspect.class, m -> run(new QuorumInput.Suspected(m.voterId())))
+        .onMessage(CreateQuorum.class, m -> run(new QuorumInput.CreateRequested()))
+        .onMessage(AddLateVoter.class, this::onAddLateVoter)
+        .onMessage(Resign.class, m -> run(new QuorumInput.ResignRequested()))
+        .onSignal(Terminated.class, this::onLogTerminated)
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<ReplicaMessage> onAsk(ReplicaMessage.Ask ask) {
+    long token =
+        pendingRequests.<ReplicaResponse>remember(
+            response -> ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response)));
+    return run(new QuorumInput.Asked(token, ask.request()));
+  }
+
+  private Behavior<ReplicaMessage> onVote(ReplicaMessage.Vote vote) {
+    long token =
+        pendingRequests.<VoteResponse>remember(
+            response -> vote.replyTo().tell(new ReplicaMessage.VoteReply(response)));
+    return run(new QuorumInput.VoteArrived(token, vote.request()));
+  }
+
+  private Behavior<ReplicaMessage> onHello(ReplicaMessage.Hello hello) {
+    long token =
+        pendingRequests.<HelloResponse>remember(
+            response -> hello.replyTo().tell(new HelloReply(response, setup.clusterId().get())));
+    return run(new QuorumInput.HelloArrived(token, hello.request()));
+  }
+
+  /** The core must not hear of another cluster: it would force its own epoch on that cluster. */
+  private Behavior<ReplicaMessage> onHelloReply(HelloReply reply) {
+    HelloResponse from = reply.response();
+    if (!transport.isForeign(reply.clusterId())) {
+      return run(new QuorumInput.HelloAnswered(from));
+    }
+    if (from.leaderId() == from.id()) {
+      // That controller rejects this node's broker, which tells the application why.
+      var way = transport.wayTo(from.address());
+      setup.broker().tell(new ControllerMoved(from.id(), from.address(), way));
+    }
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk ask) {
+    long token =
+        pendingRequests.<ControllerResponse>remember(
+            response ->
+                ask.replyTo()
+                    .tell(
+                        new ControllerAnswered(
+                            ask.requestId(), response, System.currentTimeMillis())));
+    if (active && ask.request() instanceof ControllerRequest.AddVoter add) {
+      addVoter(token, add.brokerId());
+    } else if (active && ask.request() instanceof ControllerRequest.RemoveVoter remove) {
+      VoterChange change = new VoterChange.Remove(remove.brokerId());
+      run(new QuorumInput.VoterChangeRequested(token, change));
+    } else if (quorum.isLeader() && ask.request() instanceof ControllerRequest.DescribeQuorum) {
+      pendingRequests.answer(
+          token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
+    } else if (active
+        && ask.request() instanceof ControllerRequest.UnregisterBroker gone
+        && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
+      String reason = "broker %d is a voter; remove the voter first";
+      pendingRequests.answer(
+          token, Refusal.refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
+    } else {
+      control(new ControllerInput.Requested(token, ask.request()));
+    }
+    return this;
+  }
+
+  private void addVoter(long token, int id) {
+    Broker broker = metadata.image().brokers().get(id);
+    if (broker == null) {
+      pendingRequests.answer(
+          token,
+          Refusal.refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id));
+      return;
+    }
+    Voter voter = new Voter(id, broker.directoryId(), broker.address());
+    run(new QuorumInput.VoterChangeRequested(token, new VoterChange.Add(voter)));
+  }
+
+  private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
+    lateVoters
+        .next(metadata.image(), quorum.voters())
+        .ifPresent(
+            voter -> {
+              long token = pendingRequests.remember(answer -> {});
+              run(new QuorumInput.VoterChangeRequested(token, new VoterChange.Add(voter)));
+            });
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
+    deadline.fired();
+    return run(new QuorumInput.TimePassed());
+  }
+
+  private Behavior<ReplicaMessage> onLogSaid(LogSaid said) {
+    if (said.notice() instanceof PartitionLog.Persisted persisted) {
+      log.persisted(persisted.state());
+      return run(new QuorumInput.LogPersisted(persisted.state()));
+    }
+    PartitionLog.Recovered recovered = (PartitionLog.Recovered) said.notice();
+    return run(new QuorumInput.LogRecovered(recovered.state()));
+  }
+
+  private Behavior<ReplicaMessage> onWasRead(ReadAnswers.WasRead read) {
+    reads.wasRead(read);
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
+    getContext()
+        .getLog()
+        .error(
+            "metadata log of broker {} failed in epoch {}; its quorum member restarts: {}",
+            setup.member().self(),
+            quorum.epoch(),
+            LogAccess.reasonOf(LogAccess.failureOf(terminated)));
+    run(new QuorumInput.LogFailed());
+    return Behaviors.stopped();
+  }
+
+  private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
+    log.close();
+    setup.broker().tell(new ControllerMoved(-1, null, null));
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> run(QuorumInput input) {
+    long now = deadline.now();
+    Behavior<ReplicaMessage> next = this;
+    for (QuorumEffect effect : quorum.on(input, now, ThreadLocalRandom.current().nextLong())) {
+      if (effect instanceof QuorumEffect.Fatal fatal) {
+        getContext()
+            .getLog()
+            .error(
+                "broker {} leaves the controller quorum in epoch {}: {}",
+                setup.member().self(),
+                quorum.epoch(),
+                fatal.message());
+        next = Behaviors.stopped();
+      } else {
+        perform(effect);
+      }
+    }
+    deadline.schedule(quorum.nextDeadline(now), now);
+    return next;
+  }
+
+  private void perform(QuorumEffect effect) {
+    if (effect instanceof QuorumEffect.Replicate replicate) {
+      replicate(replicate.effect());
+    } else if (effect instanceof QuorumEffect.HighWatermarkMoved) {
+      readMetadata();
+    } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
+      LogSnapshot snapshot = loaded.snapshot();
+      getContext()
+          .getLog()
+          .info("broker {} starts its metadata from a {}", setup.member().self(), snapshot);
+      metadata.load(snapshot);
+      readMetadata();
+    } else if (effect instanceof QuorumEffect.TakeSnapshot) {
+      run(
+          new QuorumInput.SnapshotMade(
+              metadata.image().nextOffset(), MetadataSnapshot.of(metadata.image())));
+    } else if (effect instanceof QuorumEffect.Led now) {
+      led = now;
+      activate();
+    } else if (effect instanceof QuorumEffect.LostLeadership) {
+      deactivate();
+    } else if (effect instanceof QuorumEffect.LeaderKnown known) {
+      leaderKnown(known);
+    } else if (effect instanceof QuorumEffect.VotersAppended appended) {
+      control(new ControllerInput.ControlRecordAppended(appended.offset()));
+    } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
+      pendingRequests.answer(
+          answer.token(),
+          answer.error() == ErrorCode.NONE
+              ? new ControllerResponse.Done(ErrorCode.NONE)
+              : new ControllerResponse.Failed(answer.error(), answer.message()));
+    } else if (effect instanceof QuorumEffect.Message message) {
+      transport.deliver(message);
+    } else if (effect instanceof QuorumEffect.AnswerVote answer) {
+      pendingRequests.answer(answer.token(), answer.response());
+    } else if (effect instanceof QuorumEffect.AnswerHello answer) {
+      pendingRequests.answer(answer.token(), answer.response());
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void replicate(ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.Persist persist) {
+      log.persist(persist.event());
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      reads.answer(read);
+    } else if (effect instanceof ReplicaEffect.Send send) {
+      transport.ask(send);
+    } else if (effect instanceof ReplicaEffect.Answer answer) {
+      pendingRequests.answer(answer.token(), answer.response());
+    } else if (effect instanceof ReplicaEffect.Report report) {
+      report(report);
+    } else {
+      throw new IllegalArgumentException("unknown quorum effect " + effect);
+    }
+  }
+
+  private void report(ReplicaEffect.Report report) {
+    String line = "Controller quorum on broker {} in epoch {}: {}";
+    if (report.warning()) {
+      getContext().getLog().warn(line, setup.member().self(), quorum.epoch(), report.message());
+    } else {
+      getContext().getLog().info(line, setup.member().self(), quorum.epoch(), report.message());
+    }
+  }
+
+  private void readMetadata() {
+    if (metadata.catchUp()) {
+      activate();
+      control(new ControllerInput.Committed(quorum.highWatermark()));
+    }
+  }
+
+  private Behavior<ReplicaMessage> onMetadataRead(CommittedMetadata.WasRead read) {
+
+    if (read.failure() != null) {
+      getContext()
+          .getLog()
+          .error(
+              "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
+              setup.member().self(),
+              metadata.image().nextOffset(),
+              read.failure());
+      return Behaviors.stopped();
+    }
+    metadata.wasRead(read.batches());
+    readMetadata();
+    return this;
+  }
+
+  /** Activates the controller after all earlier committed records are applied. */
+  private void activate() {
+    if (led != null && !active && metadata.image().nextOffset() == led.firstOffset()) {
+      active = true;
+      timers.startTimerWithFixedDelay(new ControllerTick(), CONTROLLER_TICK);
+      if (lateVoters.areExpected()) {
+        timers.startTimerWithFixedDelay(new AddLateVoter(), LATE_VOTER_TICK);
+      }
+      getContext()
+          .getLog()
+          .info(
+              "broker {} is the active controller in epoch {}", setup.member().self(), led.epoch());
+      control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
+      tellBroker(setup.member().self());
+    }
+  }
+
+  private void deactivate() {
+    led = null;
+    if (active) {
+      active = false;
+      timers.cancel(new ControllerTick());
+      timers.cancel(new AddLateVoter());
+      control(new ControllerInput.Deactivated());
+    }
+  }
+
+  /**
+   * Until this leader is active, it would reject the broker's requests, which are then repeated.
+   */
+  private void leaderKnown(QuorumEffect.LeaderKnown known) {
+    if (active || known.leaderId() != setup.member().self()) {
+      tellBroker(known.leaderId());
+    }
+  }
+
+  private void imageChanged(MetadataImage newer) {
+    setup.broker().tell(new VotersKnown(quorum.voters()));
+    setup.broker().tell(new ImageChanged(newer));
+  }
+
+  private void tellBroker(int leader) {
+    boolean isSelf = leader == setup.member().self();
+    String address = isSelf ? setup.member().address() : quorum.addressOf(leader);
+    Consumer<ReplicaMessage.ControllerAsk> way = null;
+    if (isSelf) {
+      way = getContext().getSelf()::tell;
+    } else if (address != null) {
+      way = transport.wayTo(address);
+    }
+    setup.broker().tell(new ControllerMoved(leader, address, way));
+  }
+
+  private Behavior<ReplicaMessage> control(ControllerInput input) {
+    for (ControllerEffect effect : controller.on(input, deadline.now())) {
+      if (effect instanceof ControllerEffect.Reply reply) {
+        pendingRequests.answer(reply.token(), reply.response());
+      } else if (effect instanceof ControllerEffect.Append append) {
+        append(append.records());
+      } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
+        transport.askLogEnd(ask, setup.broker().path().toStringWithoutAddress());
+      } else if (effect instanceof ControllerEffect.Warn warning) {
+        getContext().getLog().warn(warning.message());
+      } else {
+        throw new IllegalArgumentException("unknown effect " + effect);
+      }
+    }
+    return this;
+  }
+
+  /** Drops records of a leadership that has ended. */
+  private void append(List<MetadataRecord> records) {
+    if (led != null) {
+      ByteBuffer batch = MetadataFeed.batchOf(records, System.currentTimeMillis());
+      run(new QuorumInput.AppendRequested(led.epoch(), batch));
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The requests that a broker's coordinators send. It finds their receivers, and gives each request
+ * exactly one answer, never before the call has returned.
+ */
+final class CoordinatorCalls {
+  private static final long TIMEOUT_NANOS = 1_000_000_000;
+
+  /**
+   * @param leader the state of the receiver's partition; null for a call that does not go to a
+   *     leader
+   */
+  private record Call(
+      Request<?> request, Consumer<Response> answer, PartitionState leader, long deadline) {}
+
+  final int self;
+  MetadataImage image = MetadataImage.EMPTY;
+  long now;
+  long wallClockMs;
+
+  private final Map<Long, Call> calls = new LinkedHashMap<>();
+  private List<CoordinatorsEffect> effects = new ArrayList<>();
+  private long nextRequestId;
+
+  CoordinatorCalls(int self, long firstRequestId) {
+    this.self = self;
+    this.nextRequestId = firstRequestId;
+  }
+
+  /** Asks the replica that stores a coordinator's log. */
+  <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
+    effects.add(
+        new CoordinatorsEffect.Send(
+            remember(request, answer, null, Long.MAX_VALUE), self, request));
+  }
+
+  /** Asks the controller, a partition's leader or a transaction's coordinator. */
+  <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
+    if (request instanceof ControllerRequest control) {
+      effects.add(
+          new CoordinatorsEffect.AskController(
+              remember(request, answer, null, now + TIMEOUT_NANOS), control));
+      return;
+    }
+    ReplicaRequest<?> addressed =
+        request instanceof TransactionRequest body
+            ? toCoordinator(body)
+            : (ReplicaRequest<?>) request;
+    PartitionState state = addressed == null ? null : image.partition(addressed.partition());
+    if (state == null || state.leader() == PartitionState.NO_LEADER) {
+      remember(request, answer, null, now);
+    } else {
+      effects.add(
+          new CoordinatorsEffect.Send(
+              remember(addressed, answer, state, now + TIMEOUT_NANOS), state.leader(), addressed));
+    }
+  }
+
+  private CoordinatorRequest toCoordinator(TransactionRequest body) {
+    Topic topic = image.topicsByName().get(TopicName.TRANSACTIONS);
+    return topic == null
+        ? null
+        : new CoordinatorRequest(
+            new PartitionId(topic.id(), body.partitionOf(topic.partitions())), body);
+  }
+
+  @SuppressWarnings("unchecked")
+  private long remember(
+      Request<?> request,
+      Consumer<? extends Response> answer,
+      PartitionState leader,
+      long deadline) {
+    calls.put(nextRequestId, new Call(request, (Consumer<Response>) answer, leader, deadline));
+    return nextRequestId++;
+  }
+
+  void answered(long requestId, Response response) {
+    Call call = calls.remove(requestId);
+    if (call != null) {
+      call.answer().accept(response);
+    }
+  }
+
+  /** Ends the calls whose time is up, or whose receiver no longer leads. */
+  void giveUpLost() {
+    for (long id : List.copyOf(calls.keySet())) {
+      Call call = calls.get(id);
+      boolean lost = now >= call.deadline();
+      if (call.leader() != null) {
+        PartitionId partition = ((ReplicaRequest<?>) call.request()).partition();
+        PartitionState state = image.partition(partition);
+        lost |= state == null || state.leaderEpoch() != call.leader().leaderEpoch();
+        if (lost) {
+          effects.add(new CoordinatorsEffect.ForgetReplica(call.leader().leader(), partition));
+        }
+      }
+      if (lost) {
+        answered(
+            id,
+            call.request()
+                .refused(
+                    ErrorCode.REQUEST_TIMED_OUT, "the coordinator or the leader does not answer"));
+      }
+    }
+  }
+
+  void report(boolean warning, String format, Object... values) {
+    effects.add(new CoordinatorsEffect.Report(warning, format.formatted(values)));
+  }
+
+  boolean isIdle() {
+    return calls.isEmpty();
+  }
+
+  List<CoordinatorsEffect> takeEffects() {
+    List<CoordinatorsEffect> taken = effects;
+    effects = new ArrayList<>();
+    return taken;
+  }
+}

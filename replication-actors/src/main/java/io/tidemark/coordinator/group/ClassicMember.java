@@ -1,0 +1,56 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.protocol.ClassicMembership;
+import io.tidemark.protocol.GroupResponse;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/** A member of a {@link ClassicGroup}, with the request that it waits for. */
+final class ClassicMember {
+  static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
+  static final long NANOS_PER_MS = 1_000_000;
+
+  ClassicMembership membership;
+  ByteBuffer assignment;
+
+  /** Its join while the group prepares a rebalance, its sync while it completes one; or null. */
+  private Consumer<GroupResponse> waiting;
+
+  private long deadline;
+
+  ClassicMember(ClassicMembership membership, ByteBuffer assignment) {
+    this.membership = membership;
+    this.assignment = assignment;
+  }
+
+  String id() {
+    return membership.id();
+  }
+
+  void heard(long now) {
+    deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS;
+  }
+
+  /** A member sends no heartbeats while it waits. */
+  boolean isSilent(long now) {
+    return !isWaiting() && deadline <= now;
+  }
+
+  boolean isWaiting() {
+    return waiting != null;
+  }
+
+  void await(Consumer<GroupResponse> answer, long now) {
+    answer(ClassicGroup.REJOIN, now);
+    waiting = answer;
+  }
+
+  /** Does nothing unless the member waits. */
+  void answer(GroupResponse response, long now) {
+    if (isWaiting()) {
+      waiting.accept(response);
+      waiting = null;
+      heard(now);
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.GroupState;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupResponse.Failed;
+
+/** Decides who may commit a group's offsets. */
+final class CommitFencing {
+  private CommitFencing() {}
+
+  /**
+   * Null when this member, in this generation, may commit.
+   *
+   * @param versionsFrom all versions that this coordinator has assigned are higher
+   */
+  static Failed refuse(
+      Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
+    if (commit.memberId().isEmpty()) {
+      return inTransaction || !group.hasMembers() ? null : unknown(group.id, "");
+    }
+    if (group.classic != null) {
+      Failed outdated = group.classic.refuseOutdated(commit.memberId(), commit.generation());
+      boolean lacksAssignment = !inTransaction && group.state() == GroupState.COMPLETING_REBALANCE;
+      return outdated == null && lacksAssignment ? ClassicGroup.REJOIN : outdated;
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    if (member == null || (inTransaction && commit.version() <= member.joined)) {
+      return unknown(group.id, commit.memberId());
+    }
+    // A rebalance that leaves the member its partitions does not abort its transaction.
+    return inTransaction
+        ? refuseUnheld(group, member, commit)
+        : refuseOutdated(group, member, commit, versionsFrom);
+  }
+
+  private static Failed refuseOutdated(
+      Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
+    if (commit.generation() != group.generation) {
+      return new Failed(
+          ErrorCode.ILLEGAL_GENERATION,
+          "group '%s' has generation %d, but the commit of member '%s' has %d; nothing was committed"
+              .formatted(group.id, group.generation, member.id, commit.generation()));
+    }
+    if (commit.version() <= versionsFrom) {
+      return new Failed(
+          ErrorCode.ILLEGAL_GENERATION,
+          "member '%s' of group '%s' has sent no heartbeat since the coordinator moved here; nothing was committed"
+              .formatted(member.id, group.id));
+    }
+    return refuseUnheld(group, member, commit);
+  }
+
+  private static Failed refuseUnheld(Group group, Group.Member member, CommitOffsets commit) {
+    for (CommittedOffset offset : commit.offsets()) {
+      if (!member.held.contains(offset.partition())) {
+        return new Failed(
+            ErrorCode.ILLEGAL_GENERATION,
+            "member '%s' of group '%s' no longer has %s; nothing was committed"
+                .formatted(member.id, group.id, offset.partition()));
+      }
+    }
+    return null;
+  }
+
+  static Failed unknown(String groupId, String memberId) {
+    if (memberId.isEmpty()) {
+      return new Failed(
+          ErrorCode.UNKNOWN_MEMBER_ID,
+          "group '%s' has active members, and only they can commit; stop them first, or use another group id"
+              .formatted(groupId));
+    }
+    return new Failed(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        "group '%s' has no member '%s', or has removed it; join again"
+            .formatted(groupId, memberId));
+  }
+}

@@ -1,0 +1,136 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.coordinator.StateMachine;
+import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The consumer groups of one partition of the internal topic, as a state machine of the coordinator
+ * runtime.
+ */
+public final class GroupCoordinator
+    implements StateMachine<GroupRequest, GroupResponse, GroupRecord> {
+  /**
+   * Versions of assignments also increase from one coordinator to the next, because each one starts
+   * above all earlier versions.
+   */
+  private static final int VERSION_BITS = 20;
+
+  private final int epoch;
+  private final Groups groups;
+  private final TransactionalOffsets transactions;
+  private final ClassicGroups classic;
+  private final GroupAdministration administration;
+  private boolean leads;
+
+  private GroupCoordinator(
+      PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
+    this.epoch = epoch;
+    this.groups = new Groups(epoch, settings, log::append);
+    this.classic = new ClassicGroups(groups, settings);
+    this.administration = new GroupAdministration(epoch, groups, log);
+    this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
+  }
+
+  /**
+   * @param epoch the partition's leader epoch
+   */
+  public static Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
+      PartitionId partition, int epoch, GroupSettings settings) {
+    return new Coordinator<>(
+        epoch, settings.log(), log -> new GroupCoordinator(partition, epoch, settings, log));
+  }
+
+  @Override
+  public GroupRecord started() {
+    return new GroupRecord.CoordinatorStarted(epoch);
+  }
+
+  @Override
+  public void load(GroupRecord record) {
+    if (record instanceof GroupRecord.GroupChanged changed) {
+      groups.load(changed);
+    } else if (record instanceof GroupRecord.ClassicGroupChanged changed) {
+      classic.load(changed);
+    } else if (record instanceof GroupRecord.OffsetsDeleted deleted) {
+      administration.apply(deleted);
+    } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
+      groups.load(offsets);
+    } else if (record instanceof GroupRecord.OffsetsPending pending) {
+      transactions.load(pending);
+    } else if (record instanceof GroupRecord.GroupIdle idle) {
+      groups.load(idle);
+    } else if (record instanceof GroupRecord.GroupExpired expired) {
+      groups.load(expired);
+    } else if (!(record instanceof GroupRecord.CoordinatorStarted)) {
+      throw new IllegalArgumentException("unknown record " + record);
+    }
+  }
+
+  @Override
+  public void lead(long firstOffset, long now) {
+    leads = true;
+    groups.loaded(firstOffset << VERSION_BITS, now);
+  }
+
+  @Override
+  public void on(GroupRequest request, Consumer<GroupResponse> answer, long now) {
+    GroupResponse invalid = GroupRequests.refuseId(request);
+    if (invalid != null) {
+      answer.accept(invalid);
+    } else if (request instanceof GroupRequest.JoinGroup join) {
+      classic.join(join, answer, now);
+    } else if (request instanceof GroupRequest.SyncGroup sync) {
+      classic.sync(sync, answer, now);
+    } else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) {
+      answer.accept(classic.heartbeat(heartbeat, now));
+    } else if (request instanceof GroupRequest.DescribeGroup) {
+      answer.accept(administration.describe(request.groupId()));
+    } else if (request instanceof GroupRequest.DeleteGroup) {
+      answer.accept(administration.delete(request.groupId()));
+    } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
+      answer.accept(administration.deleteOffsets(deletion));
+    } else if (request instanceof GroupRequest.CommitInTransaction commit) {
+      transactions.commit(commit, answer);
+    } else if (request instanceof GroupRequest.WriteMarker marker) {
+      answer.accept(transactions.writeMarker(marker.request()));
+    } else {
+      answer.accept(groups.on(request, now));
+    }
+  }
+
+  @Override
+  public void topicsChanged(Map<String, TopicPartitions> topics) {
+    groups.topicsChanged(topics, leads);
+  }
+
+  @Override
+  public void timePassed(long now, long wallClockMs) {
+    groups.timePassed(now, wallClockMs);
+  }
+
+  @Override
+  public GroupResponse refused(ErrorCode error, String reason) {
+    return new GroupResponse.Failed(error, reason);
+  }
+
+  @Override
+  public Collection<String> keys() {
+    return groups.ids();
+  }
+
+  @Override
+  public List<GroupRecord> stateOf(String groupId) {
+    return groups.wholeState(groupId);
+  }
+}

@@ -1,0 +1,62 @@
+package io.tidemark.coordinator.group;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.protocol.CborCodec;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.PartitionId;
+import java.util.Map;
+
+/**
+ * Encodes a {@link GroupRecord}: a version byte, then CBOR. The names of record types are fixed
+ * here, so that a class can be renamed and old logs stay readable. Partitions and offsets are
+ * arrays without field names, because there are many.
+ */
+public final class GroupRecordCodec {
+  private static final CborCodec<GroupRecord> CODEC =
+      new CborCodec<>(
+          "group",
+          GroupRecord.class,
+          Map.of(
+              GroupRecord.class, Kinds.class,
+              PartitionId.class, PartitionByPosition.class,
+              CommittedOffset.class, OffsetByPosition.class));
+
+  private GroupRecordCodec() {}
+
+  public static byte[] encode(GroupRecord record) {
+    return CODEC.encode(record);
+  }
+
+  /**
+   * @throws IllegalArgumentException when a later release wrote the record, or the bytes are not a
+   *     group record
+   */
+  public static GroupRecord decode(byte[] bytes) {
+    return CODEC.decode(bytes);
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
+  @JsonSubTypes({
+    @Type(value = GroupRecord.CoordinatorStarted.class, name = "coordinator-started"),
+    @Type(value = GroupRecord.GroupChanged.class, name = "group-changed"),
+    @Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
+    @Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
+    @Type(value = GroupRecord.ClassicGroupChanged.class, name = "classic-group-changed"),
+    @Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
+    @Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
+    @Type(value = GroupRecord.GroupExpired.class, name = "group-expired"),
+  })
+  private interface Kinds {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"topicId", "partition"})
+  private interface PartitionByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"partition", "offset", "leaderEpoch", "metadata"})
+  private interface OffsetByPosition {}
+}

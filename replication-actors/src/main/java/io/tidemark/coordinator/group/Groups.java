@@ -1,0 +1,469 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.coordinator.group.GroupRecord.GroupChanged;
+import io.tidemark.coordinator.group.GroupRecord.GroupExpired;
+import io.tidemark.coordinator.group.GroupRecord.GroupIdle;
+import io.tidemark.coordinator.group.GroupRecord.OffsetsCommitted;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupRequest.FetchOffsets;
+import io.tidemark.protocol.GroupRequest.Heartbeat;
+import io.tidemark.protocol.GroupRequest.Leave;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.Assigned;
+import io.tidemark.protocol.GroupResponse.Done;
+import io.tidemark.protocol.GroupResponse.Failed;
+import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * The groups of one coordinator. Changes are passed on to be written to the log, and answers must
+ * wait for that.
+ */
+final class Groups {
+
+  private final int epoch;
+  private final GroupSettings settings;
+  private final Consumer<Supplier<GroupRecord>> log;
+  private final TreeMap<String, Group> groups = new TreeMap<>();
+  private final Set<String> queued = new HashSet<>();
+  private Map<String, TopicPartitions> topics = Map.of();
+  private long lastVersion;
+
+  /** All versions that this coordinator assigns are higher. */
+  private long versionsFrom;
+
+  /**
+   * @param log receives the records to write; each record is created when it is written
+   */
+  Groups(int epoch, GroupSettings settings, Consumer<Supplier<GroupRecord>> log) {
+    this.epoch = epoch;
+    this.settings = settings;
+    this.log = log;
+  }
+
+  void load(GroupChanged record) {
+    Group group = groups.computeIfAbsent(record.groupId(), Group::new);
+    group.restore(record);
+  }
+
+  void load(OffsetsCommitted record) {
+    Group group = groups.computeIfAbsent(record.groupId(), Group::new);
+    put(group, record.offsets());
+  }
+
+  void load(GroupIdle record) {
+    Group group = groups.computeIfAbsent(record.groupId(), Group::new);
+    // Members may have joined before this record was written.
+    group.idleSinceMs = group.hasMembers() ? -1 : record.sinceMs();
+  }
+
+  void load(GroupExpired record) {
+    groups.remove(record.groupId());
+  }
+
+  private static void put(Group group, List<CommittedOffset> offsets) {
+    offsets.forEach(offset -> group.offsets.put(offset.partition(), offset));
+    group.idleSinceMs = -1;
+  }
+
+  /** Gives all members a full session, because the time of their last heartbeat is unknown. */
+  void loaded(long newVersionsFrom, long now) {
+    versionsFrom = newVersionsFrom;
+    lastVersion = newVersionsFrom;
+    for (Group group : groups.values()) {
+      group.members.values().forEach(member -> member.heard(now));
+      plan(group);
+      if (group.classic != null) {
+        group.classic.loaded(now);
+      }
+    }
+  }
+
+  Set<String> ids() {
+    return groups.keySet();
+  }
+
+  GroupResponse on(GroupRequest request, long now) {
+    String id = request.groupId();
+    if (request instanceof GroupRequest.ListGroups) {
+      return GroupListing.firstPage(groups.tailMap(id, false).values());
+    }
+    Group group = find(id);
+    if (request instanceof Heartbeat heartbeat) {
+      return heartbeat(group, heartbeat, now);
+    }
+    if (request instanceof CommitOffsets commit) {
+      return commit(group, commit, now);
+    }
+    if (request instanceof Leave leave) {
+      return group.classic == null
+          ? leave(group, leave)
+          : group.classic.leave(leave.memberId(), now);
+    }
+    FetchOffsets fetch = (FetchOffsets) request;
+    List<CommittedOffset> offsets = new ArrayList<>();
+    groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
+    return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
+  }
+
+  private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
+    String fault = GroupRequests.faultOf(heartbeat);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    Group.Member member = group.members.get(heartbeat.memberId());
+    if (member == null && heartbeat.generation() != Heartbeat.JOIN) {
+      return CommitFencing.unknown(group.id, heartbeat.memberId());
+    }
+    if (member == null) {
+      Failed refusal = refuseToTake(group, heartbeat);
+      if (refusal != null) {
+        return refusal;
+      }
+      groups.put(group.id, group);
+      member =
+          group.add(
+              heartbeat.memberId(), lastVersion, wanted(heartbeat), heartbeat.sessionTimeoutMs());
+      newGeneration(group);
+    }
+    boolean joins = heartbeat.generation() == Heartbeat.JOIN;
+    if (!joins && heartbeat.version() <= member.joined) {
+      return CommitFencing.unknown(group.id, member.id);
+    }
+    member.heard(now);
+    if (!joins && heartbeat.generation() != group.generation) {
+      return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat.version());
+    }
+    if (!member.topics.equals(wanted(heartbeat))) {
+      Failed refusal =
+          refuseSize(group, heartbeat, GroupRecord.Member.sizeOf(member.id, member.topics));
+      if (refusal != null) {
+        return refusal;
+      }
+      member.topics = wanted(heartbeat);
+      newGeneration(group);
+    } else if (heartbeat.version() == member.version && group.giveUp(member, heartbeat.held())) {
+      settle(group);
+      changed(group);
+    }
+    return assigned(ErrorCode.NONE, group, member, heartbeat.version());
+  }
+
+  private static List<String> wanted(Heartbeat heartbeat) {
+    return List.copyOf(new TreeSet<>(heartbeat.topics()));
+  }
+
+  private static GroupResponse assigned(
+      ErrorCode error, Group group, Group.Member member, long knownVersion) {
+    return new Assigned(
+        error,
+        group.generation,
+        member.version,
+        knownVersion == member.version ? null : group.assignment(member),
+        member.isSettled());
+  }
+
+  private Failed refuseToTake(Group group, Heartbeat heartbeat) {
+    if (group.classic != null && group.hasMembers()) {
+      return ClassicProtocols.inconsistent(group);
+    }
+    if (group.members.size() >= settings.maxMembers()) {
+      return full("group '%s' already has %d members".formatted(group.id, group.members.size()));
+    }
+    Failed refusal = refuseSize(group, heartbeat, 0);
+    return refusal != null ? refusal : refuseToTake(group);
+  }
+
+  private Failed refuseSize(Group group, Heartbeat heartbeat, int replacedBytes) {
+    int bytes =
+        group.membershipBytes()
+            - replacedBytes
+            + GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
+    if (bytes > settings.maxMembershipBytes()) {
+      return full(
+          "the ids and topics of the members of group '%s' would need %d bytes of %d"
+              .formatted(group.id, bytes, settings.maxMembershipBytes()));
+    }
+    return null;
+  }
+
+  private Failed refuseToTake(Group group) {
+    return groups.containsKey(group.id) || groups.size() < settings.maxGroups()
+        ? null
+        : full(
+            "the coordinator of group '%s' already has %d groups"
+                .formatted(group.id, groups.size()));
+  }
+
+  private static Failed full(String what) {
+    return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, what + "; the maximum is reached");
+  }
+
+  private GroupResponse commit(Group group, CommitOffsets commit, long now) {
+    String fault = GroupRequests.faultOf(commit);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    Group.Member member = group.members.get(commit.memberId());
+    if (member != null) {
+      member.heard(now);
+    }
+    Failed refusal = admit(group, commit, false);
+    if (refusal != null) {
+      return refusal;
+    }
+    if (member != null) {
+      if (commit.sequence() <= member.commitSequence) {
+        return new Done(ErrorCode.NONE);
+      }
+      member.commitSequence = commit.sequence();
+    }
+
+    put(group, commit.offsets());
+    log.accept(() -> committed(group, commit.offsets()));
+    if (!group.pending.isEmpty()) {
+      group.pending.replaced(commit.offsets());
+      pendingChanged(group, List.of());
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  /** Null for an unknown group. */
+  Group get(String id) {
+    return groups.get(id);
+  }
+
+  /**
+   * Creates the group if the offsets may join a transaction. Returns null then, and otherwise the
+   * refusal.
+   */
+  Failed admitInTransaction(CommitOffsets commit) {
+    String fault = GroupRequests.faultOf(commit);
+    return fault == null
+        ? admit(find(commit.groupId()), commit, true)
+        : new Failed(ErrorCode.INVALID_REQUEST, fault);
+  }
+
+  private Failed admit(Group group, CommitOffsets commit, boolean inTransaction) {
+    Failed refusal = CommitFencing.refuse(group, commit, inTransaction, versionsFrom);
+    if (refusal == null && !makeRoom(group, commit.offsets())) {
+      return new Failed(
+          ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
+          "the offsets of group '%s' would take more than %d bytes; use less metadata, or delete old offsets"
+              .formatted(group.id, GroupSettings.MAX_OFFSET_BYTES));
+    }
+    return refusal == null ? keep(group) : refusal;
+  }
+
+  /** Returns whether the offsets fit, if necessary in place of those of deleted topics. */
+  private boolean makeRoom(Group group, List<CommittedOffset> offsets) {
+    if (group.offsetBytesWith(offsets) <= GroupSettings.MAX_OFFSET_BYTES) {
+      return true;
+    }
+    Set<UUID> existing =
+        topics.values().stream().map(TopicPartitions::id).collect(Collectors.toSet());
+    List<PartitionId> gone =
+        group.offsets.keySet().stream().filter(it -> !existing.contains(it.topicId())).toList();
+    if (!gone.isEmpty()) {
+      gone.forEach(group.offsets::remove);
+      log.accept(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
+    }
+    return group.offsetBytesWith(offsets) <= GroupSettings.MAX_OFFSET_BYTES;
+  }
+
+  /** A new, empty group for an unknown ID; see {@link #keep}. */
+  Group find(String id) {
+    return groups.getOrDefault(id, new Group(id));
+  }
+
+  /** Adds the group if it is new. Returns the refusal, or null. */
+  Failed keep(Group group) {
+    Failed refusal = refuseToTake(group);
+    if (refusal == null) {
+      groups.put(group.id, group);
+    }
+    return refusal;
+  }
+
+  void delete(Group group) {
+    groups.remove(group.id);
+    // A later group of this name needs a record of its own, after the deletion.
+    queued.remove(group.id);
+    log.accept(() -> new GroupExpired(epoch, group.id));
+  }
+
+  /**
+   * @param committed offsets whose transaction has just committed
+   */
+  void pendingChanged(Group group, List<CommittedOffset> committed) {
+    put(group, committed);
+    log.accept(() -> group.pending.record(epoch, group));
+    settle(group);
+  }
+
+  /**
+   * Creates the record with the offsets at the time of the write, because the group's whole state
+   * may be written before it.
+   */
+  private OffsetsCommitted committed(Group group, List<CommittedOffset> offsets) {
+    return new OffsetsCommitted(
+        epoch,
+        group.id,
+        offsets.stream()
+            .map(CommittedOffset::partition)
+            .distinct()
+            .map(group.offsets::get)
+            .filter(Objects::nonNull)
+            .toList());
+  }
+
+  private GroupResponse leave(Group group, Leave leave) {
+
+    Group.Member member = group.members.get(leave.memberId());
+    if (member != null) {
+      remove(group, List.of(member));
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  private void remove(Group group, List<Group.Member> gone) {
+    gone.forEach(group::remove);
+    newGeneration(group);
+  }
+
+  /**
+   * @param loaded whether all groups have been read from the log
+   */
+  void topicsChanged(Map<String, TopicPartitions> newer, boolean loaded) {
+    Map<String, TopicPartitions> before = topics;
+    topics = newer;
+    if (!loaded) {
+      return;
+    }
+    for (Group group : groups.values()) {
+      boolean concerned =
+          group.members.values().stream()
+              .flatMap(member -> member.topics.stream())
+              .anyMatch(topic -> !Objects.equals(before.get(topic), newer.get(topic)));
+      if (concerned) {
+        newGeneration(group);
+      }
+    }
+  }
+
+  /**
+   * @param timeMs milliseconds since the epoch
+   */
+  void timePassed(long now, long timeMs) {
+    Map<Group, List<Group.Member>> silent = new HashMap<>();
+    for (Group group : groups.values()) {
+      if (group.classic != null) {
+        group.classic.timePassed(now);
+      }
+      for (Group.Member member : group.members.values()) {
+        if (member.deadline <= now) {
+          silent.computeIfAbsent(group, key -> new ArrayList<>()).add(member);
+        }
+      }
+    }
+    silent.forEach(this::remove);
+    groups
+        .values()
+        .removeIf(
+            group -> !group.hasMembers() && group.pending.isEmpty() && isExpired(group, timeMs));
+  }
+
+  /**
+   * Returns whether the group has expired. When an idle group is first seen, the time is written to
+   * the log, so that a fail-over does not start the period again.
+   */
+  private boolean isExpired(Group group, long timeMs) {
+    if (group.idleSinceMs < 0) {
+      GroupIdle idle = new GroupIdle(epoch, group.id, timeMs);
+      group.idleSinceMs = timeMs;
+      log.accept(() -> idle);
+    }
+    // Waiting records of the group would otherwise be read after its deletion.
+    boolean expired =
+        timeMs - group.idleSinceMs >= settings.offsetsRetentionMs() && !queued.contains(group.id);
+    if (expired) {
+      log.accept(() -> new GroupExpired(epoch, group.id));
+    }
+    return expired;
+  }
+
+  private void newGeneration(Group group) {
+    group.generation++;
+    changed(group);
+    plan(group);
+  }
+
+  private void plan(Group group) {
+    group.plan(topics);
+    settle(group);
+  }
+
+  private void settle(Group group) {
+    if (group.settle(() -> ++lastVersion)) {
+      changed(group);
+    }
+  }
+
+  void changed(Group group) {
+    if (queued.add(group.id)) {
+      log.accept(
+          () -> {
+            queued.remove(group.id);
+            return groups.getOrDefault(group.id, group).record(epoch);
+          });
+    }
+  }
+
+  /**
+   * All records for a group's current state; none for an empty group, which is thereby forgotten.
+   */
+  List<GroupRecord> wholeState(String groupId) {
+    Group group = groups.get(groupId);
+    if (group == null) {
+      return List.of();
+    }
+    if (group.isEmpty()) {
+      groups.remove(groupId);
+      return List.of();
+    }
+    List<GroupRecord> all = new ArrayList<>();
+
+    if (!group.offsets.isEmpty()) {
+      all.add(new OffsetsCommitted(epoch, groupId, List.copyOf(group.offsets.values())));
+    }
+    if (!group.pending.isEmpty()) {
+      all.add(group.pending.record(epoch, group));
+    }
+    // A crash may cut this list. No member may then hold a partition without its offsets.
+    if (group.generation > 0) {
+      all.add(group.record(epoch));
+    }
+    if (group.idleSinceMs >= 0) {
+      all.add(new GroupIdle(epoch, groupId, group.idleSinceMs));
+    }
+    return all;
+  }
+}

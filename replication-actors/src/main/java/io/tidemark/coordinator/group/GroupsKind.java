@@ -1,0 +1,47 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.CoordinatorKind;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+
+/** The coordinators of consumer groups. */
+public record GroupsKind(GroupSettings settings)
+    implements CoordinatorKind<GroupRequest, GroupResponse, GroupRecord> {
+  @Override
+  public String topic() {
+    return TopicName.GROUPS;
+  }
+
+  @Override
+  public int partitionOf(GroupRequest request, int partitions) {
+    return request instanceof GroupRequest.WriteMarker marker
+        ? marker.request().partition().partition()
+        : GroupRequests.partitionFor(request, partitions);
+  }
+
+  @Override
+  public Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
+      PartitionId partition, int leaderEpoch) {
+    return GroupCoordinator.create(partition, leaderEpoch, settings);
+  }
+
+  @Override
+  public GroupResponse refused(ErrorCode error, String reason) {
+    return new GroupResponse.Failed(error, reason);
+  }
+
+  @Override
+  public byte[] encode(GroupRecord record) {
+    return GroupRecordCodec.encode(record);
+  }
+
+  @Override
+  public GroupRecord decode(byte[] bytes) {
+    return GroupRecordCodec.decode(bytes);
+  }
+}

@@ -1,0 +1,124 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.coordinator.group.GroupRecord.Pending;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.record.TransactionMarker;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Commits offsets as a part of transactions (KIP-447). Like a partition's leader, it first has its
+ * partition added to the transaction, so that a marker will come.
+ *
+ * <p>Invariant: the transaction coordinator's answer counts only if no marker of that producer came
+ * since the question.
+ */
+final class TransactionalOffsets {
+
+  private final int epoch;
+  private final PartitionId partition;
+  private final Groups groups;
+  private final CoordinatorLog<GroupRecord> log;
+  private final Set<String> withPending = new TreeSet<>();
+
+  /** The producer IDs of unanswered questions. A marker removes those of its producer. */
+  private final Map<Long, Long> questions = new HashMap<>();
+
+  private long nextQuestion;
+
+  TransactionalOffsets(
+      int epoch, PartitionId partition, Groups groups, CoordinatorLog<GroupRecord> log) {
+    this.epoch = epoch;
+    this.partition = partition;
+    this.groups = groups;
+    this.log = log;
+  }
+
+  void load(GroupRecord.OffsetsPending record) {
+    groups.load(
+        new GroupRecord.OffsetsCommitted(record.epoch(), record.groupId(), record.committed()));
+    groups.get(record.groupId()).pending.restore(record.pending());
+    withPending.add(record.groupId());
+  }
+
+  void commit(GroupRequest.CommitInTransaction request, Consumer<GroupResponse> answer) {
+    long question = nextQuestion++;
+    questions.put(question, request.producer().producerId());
+    log.ask(
+        TransactionRequest.AddPartitions.before(request.producer(), partition),
+        response -> {
+          if (questions.remove(question) == null) {
+            commit(request, answer);
+          } else if (response instanceof TransactionResponse.Failed failed) {
+            answer.accept(
+                request.refused(
+                    failed.errorOfWrite(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), failed.message()));
+          } else {
+            answer.accept(
+                store(request, ((TransactionResponse.Accepted) response).coordinatorEpoch()));
+          }
+        });
+  }
+
+  private GroupResponse store(GroupRequest.CommitInTransaction request, int coordinatorEpoch) {
+    GroupResponse refusal = groups.admitInTransaction(request.commit());
+    if (refusal != null) {
+      return refusal;
+    }
+    Group group = groups.get(request.groupId());
+    TransactionalProducer producer = request.producer();
+    Pending more =
+        new Pending(
+            producer.producerId(), producer.epoch(), coordinatorEpoch, request.commit().offsets());
+    if (group.pending.bytesWith(more) > GroupSettings.MAX_OFFSET_BYTES) {
+      return request.refused(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          "the offsets of open transactions would take more than %d bytes in group '%s'; try again"
+              .formatted(GroupSettings.MAX_OFFSET_BYTES, group.id));
+    }
+    group.pending.add(more);
+    withPending.add(group.id);
+    groups.pendingChanged(group, List.of());
+    return new GroupResponse.Done(ErrorCode.NONE);
+  }
+
+  GroupResponse writeMarker(WriteMarkerRequest request) {
+    TransactionMarker marker = request.marker();
+    questions.values().removeIf(producerId -> producerId == marker.producerId());
+    withPending.removeIf(id -> groups.get(id) == null || groups.get(id).pending.isEmpty());
+    List<Group> concerned =
+        withPending.stream()
+            .map(groups::get)
+            .filter(it -> it.pending.of(marker.producerId()) != null)
+            .toList();
+    if (concerned.isEmpty()) {
+      // The write fails if another coordinator leads, which may have offsets of this transaction.
+      log.append(() -> new GroupRecord.CoordinatorStarted(epoch));
+    }
+    for (Group group : concerned) {
+      Pending pending = group.pending.of(marker.producerId());
+      if (marker.coordinatorEpoch() < pending.coordinatorEpoch()) {
+        return new GroupResponse.Done(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
+      }
+      if (!request.mayEnd(pending.producerEpoch())) {
+        return new GroupResponse.Done(ErrorCode.INVALID_PRODUCER_EPOCH);
+      }
+    }
+    concerned.forEach(
+        group ->
+            groups.pendingChanged(group, group.pending.end(marker.producerId(), marker.commit())));
+    return new GroupResponse.Done(ErrorCode.NONE);
+  }
+}

@@ -1,0 +1,198 @@
+package io.tidemark.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.coordinator.CoordinatorSettings;
+import io.tidemark.coordinator.StateMachine;
+import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionRequest.DescribeTransaction;
+import io.tidemark.protocol.TransactionRequest.ListTransactions;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionState;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The transactions of one partition of the internal topic, as a state machine of the coordinator
+ * runtime. A request that must wait for the previous transaction's markers waits here, which saves
+ * the client's pause before a retry.
+ */
+public final class TransactionCoordinator
+    implements StateMachine<TransactionRequest, TransactionResponse, TransactionRecord> {
+  private static final long MAX_WAIT_NANOS = 500_000_000;
+
+  private record Call(
+      TransactionRequest request, Consumer<TransactionResponse> answer, long deadline) {}
+
+  private final int epoch;
+  private final CoordinatorLog<TransactionRecord> log;
+  private final TransactionStore store;
+  private final Markers markers;
+  private final TransactionRules rules;
+  private final Map<String, List<Call>> waiting = new TreeMap<>();
+
+  /** The next new producer ID; −1 until the controller has given one. */
+  private long spareId = -1;
+
+  private boolean askedForId;
+  private long now;
+
+  /** In ms since the epoch, as of the last tick; −1 before the first one. */
+  private long wallClockMs = -1;
+
+  private TransactionCoordinator(int epoch, CoordinatorLog<TransactionRecord> log) {
+    this.epoch = epoch;
+    this.log = log;
+    this.store = new TransactionStore(epoch, log);
+    this.markers = new Markers(epoch, log, this::complete);
+    this.rules = new TransactionRules(epoch, store, markers, this::takeProducerId);
+  }
+
+  /**
+   * @param epoch the partition's leader epoch
+   */
+  public static Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
+      int epoch, CoordinatorSettings settings) {
+    return new Coordinator<>(epoch, settings, log -> new TransactionCoordinator(epoch, log));
+  }
+
+  @Override
+  public TransactionRecord started() {
+    return new TransactionRecord.Confirmed(epoch);
+  }
+
+  @Override
+  public void load(TransactionRecord record) {
+    store.load(record);
+  }
+
+  @Override
+  public void lead(long firstOffset, long at) {
+    store.busy().stream().filter(it -> it.state().isPrepared()).forEach(markers::send);
+  }
+
+  @Override
+  public void on(TransactionRequest request, Consumer<TransactionResponse> answer, long at) {
+    now = at;
+    if (request instanceof ListTransactions) {
+      answer.accept(described(store.all().values()));
+    } else if (request instanceof DescribeTransaction) {
+      TransactionMetadata known = store.all().get(request.transactionalId());
+      answer.accept(
+          known == null
+              ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown")
+              : described(List.of(known)));
+    } else {
+      decide(new Call(request, answer, now + MAX_WAIT_NANOS));
+    }
+  }
+
+  private static TransactionResponse described(Collection<TransactionMetadata> all) {
+    return new TransactionResponse.Described(
+        ErrorCode.NONE, all.stream().map(TransactionMetadata::description).toList());
+  }
+
+  private void decide(Call call) {
+    String id = call.request().transactionalId();
+    TransactionMetadata known = store.all().get(id);
+    TransactionResponse response =
+        wallClockMs >= 0 && hasNextEpoch(known)
+            ? rules.decide(call.request(), known, wallClockMs)
+            : refused(
+                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+                "the transaction coordinator waits for a producer id from the controller");
+    if (response.error().isRetriable() && now < call.deadline()) {
+      waiting.computeIfAbsent(id, key -> new ArrayList<>()).add(call);
+    } else {
+      store.confirm();
+      call.answer().accept(response);
+    }
+  }
+
+  private boolean hasNextEpoch(TransactionMetadata known) {
+    if (spareId >= 0 || (known != null && !known.isExhausted())) {
+      return true;
+    }
+    if (!askedForId) {
+      askedForId = true;
+      log.ask(new ControllerRequest.InitProducerId(), this::producerIdGiven);
+    }
+    return false;
+  }
+
+  private void producerIdGiven(ControllerResponse response) {
+    askedForId = false;
+    if (response instanceof ControllerResponse.ProducerIdGiven given) {
+      spareId = given.producerId();
+      resumeAll();
+    }
+  }
+
+  private long takeProducerId() {
+    long taken = spareId;
+    spareId = -1;
+    return taken;
+  }
+
+  private void complete(TransactionMetadata transaction) {
+    transaction.become(
+        transaction.state().isDecided(true)
+            ? TransactionState.COMPLETE_COMMIT
+            : TransactionState.COMPLETE_ABORT);
+    store.changed(transaction, transaction.updatedMs);
+    resume(transaction.id);
+  }
+
+  private void resume(String id) {
+    List<Call> calls = waiting.remove(id);
+    if (calls != null) {
+      calls.forEach(this::decide);
+    }
+  }
+
+  private void resumeAll() {
+    List.copyOf(waiting.keySet()).forEach(this::resume);
+  }
+
+  @Override
+  public void topicsChanged(Map<String, TopicPartitions> topics) {
+    markers.topicsChanged(topics.values());
+  }
+
+  @Override
+  public void timePassed(long at, long atMs) {
+    now = at;
+    wallClockMs = atMs;
+    markers.retry();
+    for (TransactionMetadata each : store.busy()) {
+      if (each.isOverdue(wallClockMs) && hasNextEpoch(each)) {
+        rules.prepare(each, false, false, wallClockMs);
+      }
+    }
+    store.expire(wallClockMs);
+    resumeAll();
+  }
+
+  @Override
+  public TransactionResponse refused(ErrorCode error, String reason) {
+    return new TransactionResponse.Failed(error, reason);
+  }
+
+  @Override
+  public Collection<String> keys() {
+    return store.all().keySet();
+  }
+
+  @Override
+  public List<TransactionRecord> stateOf(String id) {
+    return List.of(store.recordOf(id));
+  }
+}

@@ -1,0 +1,131 @@
+package io.tidemark.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.transaction.TransactionRecord.Identity;
+import io.tidemark.coordinator.transaction.TransactionRecord.Owner;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionState;
+import io.tidemark.protocol.TransactionalProducer;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+
+/** The state of one transactional id at its coordinator. */
+final class TransactionMetadata {
+  /** The last epoch that a client gets. The next one is left for its markers. */
+  static final short MAX_EPOCH = Short.MAX_VALUE - 1;
+
+  final String id;
+  Owner owner;
+  Identity current = Identity.NONE;
+
+  /** The identity before the last decision, with which its owner may repeat a request. */
+  Identity last = Identity.NONE;
+
+  /** The identity in the markers of the last decision. */
+  Identity marker = Identity.NONE;
+
+  /** Whether that decision kept the epoch. */
+  boolean legacy;
+
+  private TransactionState state = TransactionState.EMPTY;
+
+  /** The partitions that still need a marker. */
+  final Set<PartitionId> partitions = new LinkedHashSet<>();
+
+  /** When the last transaction got its first partition, in ms since the epoch. */
+  long startedMs = -1;
+
+  long updatedMs;
+
+  TransactionMetadata(String id) {
+    this.id = id;
+  }
+
+  TransactionMetadata(TransactionRecord.Changed record) {
+    id = record.id();
+    owner = record.owner();
+    current = record.current();
+    last = record.last();
+    marker = record.marker();
+    legacy = record.legacy();
+    state = record.state();
+    partitions.addAll(record.partitions());
+    startedMs = record.startedMs();
+    updatedMs = record.updatedMs();
+  }
+
+  TransactionState state() {
+    return state;
+  }
+
+  void become(TransactionState next) {
+    if (!state.mayBecome(next)) {
+      throw new IllegalStateException(
+          "transaction '%s' cannot change from %s to %s".formatted(id, state, next));
+    }
+    state = next;
+  }
+
+  /** Returns whether {@link #nextEpoch} needs a new producer ID. */
+  boolean isExhausted() {
+    return current.producerId() < 0 || current.epoch() >= MAX_EPOCH;
+  }
+
+  void nextEpoch(LongSupplier producerIds) {
+    last = current;
+    current = isExhausted() ? new Identity(producerIds.getAsLong(), (short) 0) : current.next();
+  }
+
+  boolean isCurrent(TransactionalProducer producer) {
+    return current.equals(Identity.of(producer));
+  }
+
+  boolean isLast(TransactionalProducer producer) {
+    return last.producerId() >= 0 && last.equals(Identity.of(producer));
+  }
+
+  boolean isOverdue(long wallClockMs) {
+    return state == TransactionState.ONGOING && wallClockMs - startedMs >= owner.timeoutMs();
+  }
+
+  /** The answer to a producer that is not the current one. */
+  TransactionResponse fenced(TransactionalProducer producer) {
+    return new TransactionResponse.Failed(
+        ErrorCode.PRODUCER_FENCED,
+        isLast(producer)
+            ? "the transaction of '%s' has already ended, perhaps by its time-out of %d ms"
+                .formatted(id, owner.timeoutMs())
+            : "%s took over the transactional id '%s' at %s; give each running producer an id of its own"
+                .formatted(owner.name(), id, Instant.ofEpochMilli(owner.sinceMs())));
+  }
+
+  TransactionRecord record(int epoch) {
+    return new TransactionRecord.Changed(
+        epoch,
+        id,
+        owner,
+        current,
+        last,
+        marker,
+        legacy,
+        state,
+        List.copyOf(partitions),
+        startedMs,
+        updatedMs);
+  }
+
+  TransactionResponse.Description description() {
+    return new TransactionResponse.Description(
+        id,
+        current.producerId(),
+        current.epoch(),
+        state,
+        owner.timeoutMs(),
+        startedMs,
+        List.copyOf(partitions));
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.coordinator.transaction;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.coordinator.CoordinatorRecord;
+import io.tidemark.protocol.CborCodec;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TransactionState;
+import io.tidemark.protocol.TransactionalProducer;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The records of the internal topic of transactions. Each one replaces earlier ones about the same
+ * id.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = TransactionRecord.Confirmed.class, name = "confirmed"),
+  @JsonSubTypes.Type(value = TransactionRecord.Changed.class, name = "changed"),
+  @JsonSubTypes.Type(value = TransactionRecord.Expired.class, name = "expired")
+})
+public sealed interface TransactionRecord extends CoordinatorRecord {
+  CborCodec<TransactionRecord> CODEC =
+      new CborCodec<>("transaction", TransactionRecord.class, Map.of());
+
+  @Override
+  default int estimatedBytes() {
+    return 1_024;
+  }
+
+  /** Changes nothing. Its commit shows that the coordinator of this epoch still leads. */
+  record Confirmed(int epoch) implements TransactionRecord {}
+
+  /** The whole state of an id; {@link TransactionMetadata} explains the fields. */
+  record Changed(
+      int epoch,
+      String id,
+      Owner owner,
+      Identity current,
+      Identity last,
+      Identity marker,
+      boolean legacy,
+      TransactionState state,
+      List<PartitionId> partitions,
+      long startedMs,
+      long updatedMs)
+      implements TransactionRecord {
+    @Override
+    public int estimatedBytes() {
+      return 400 + 3 * (id.length() + owner.name().length()) + 48 * partitions.size();
+    }
+  }
+
+  record Expired(int epoch, String id) implements TransactionRecord {}
+
+  /** A producer ID with an epoch. */
+  record Identity(long producerId, short epoch) {
+    static final Identity NONE = new Identity(-1, (short) -1);
+
+    static Identity of(TransactionalProducer producer) {
+      return new Identity(producer.producerId(), producer.epoch());
+    }
+
+    Identity next() {
+      return new Identity(producerId, (short) (epoch + 1));
+    }
+  }
+
+  /**
+   * The producer that took the id last.
+   *
+   * @param sinceMs ms since the epoch
+   * @param timeoutMs how long its transactions may be open
+   */
+  record Owner(UUID instance, String name, long sinceMs, int timeoutMs) {}
+}

@@ -1,0 +1,209 @@
+package io.tidemark.coordinator.transaction;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.transaction.TransactionRecord.Identity;
+import io.tidemark.coordinator.transaction.TransactionRecord.Owner;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionRequest.AddPartitions;
+import io.tidemark.protocol.TransactionRequest.EndTransaction;
+import io.tidemark.protocol.TransactionRequest.InitProducer;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionState;
+import io.tidemark.protocol.TransactionalProducer;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides the requests of transactional producers (KIP-98, KIP-360, KIP-890).
+ *
+ * <p>Invariants: a decision never changes. The next transaction of an id begins only when all
+ * markers of the previous one are committed.
+ */
+final class TransactionRules {
+  private static final int MAX_TIMEOUT_MS = 15 * 60_000;
+  private static final int MAX_OWNER_LENGTH = 249;
+  private static final int MAX_IDS = 100_000;
+
+  private final int epoch;
+  private final TransactionStore store;
+  private final Markers markers;
+  private final LongSupplier producerIds;
+
+  TransactionRules(int epoch, TransactionStore store, Markers markers, LongSupplier producerIds) {
+    this.epoch = epoch;
+    this.store = store;
+    this.markers = markers;
+    this.producerIds = producerIds;
+  }
+
+  /**
+   * @param known null for an id that the coordinator does not know
+   */
+  TransactionResponse decide(TransactionRequest request, TransactionMetadata known, long nowMs) {
+    if (request instanceof InitProducer init) {
+      TransactionResponse invalid = validate(init, known == null);
+      return invalid != null ? invalid : init(init, known, nowMs);
+    } else if (known == null) {
+      return failed(
+          ErrorCode.INVALID_PRODUCER_ID_MAPPING,
+          "the transactional id is unknown, or was not used for 7 days; create a new producer");
+    } else if (request instanceof AddPartitions add) {
+      return add(add, known, nowMs);
+    } else if (request instanceof EndTransaction end) {
+      return end(end, known, nowMs);
+    }
+    throw new IllegalArgumentException("unknown request " + request);
+  }
+
+  private TransactionResponse validate(InitProducer init, boolean isNew) {
+
+    if (init.timeoutMs() <= 0 || init.timeoutMs() > MAX_TIMEOUT_MS) {
+      return failed(
+          ErrorCode.INVALID_TRANSACTION_TIMEOUT,
+          "invalid transaction timeout of %d ms; allowed: 1 to %d",
+          init.timeoutMs(),
+          MAX_TIMEOUT_MS);
+    }
+    return isNew && store.all().size() >= MAX_IDS
+        ? failed(
+            ErrorCode.INVALID_REQUEST,
+            "the coordinator already has %d transactional ids; use the same ids after a restart",
+            MAX_IDS)
+        : null;
+  }
+
+  private TransactionResponse init(InitProducer init, TransactionMetadata known, long nowMs) {
+    TransactionMetadata transaction =
+        known == null ? new TransactionMetadata(init.transactionalId()) : known;
+    boolean takesOver = known == null || init.producer().producerId() < 0;
+    if (transaction.state().isPrepared()) {
+      return concurrent();
+    }
+    boolean repeats =
+        takesOver
+            ? known != null && known.owner.instance().equals(init.instance())
+            : known.isLast(init.producer());
+    if (repeats) {
+      return accepted(transaction);
+    }
+    if (!takesOver && !transaction.isCurrent(init.producer())) {
+      return transaction.fenced(init.producer());
+    }
+    boolean aborts = transaction.state() == TransactionState.ONGOING;
+    if (aborts) {
+      prepare(transaction, false, false, nowMs);
+    } else {
+      transaction.nextEpoch(producerIds);
+      transaction.become(TransactionState.EMPTY);
+    }
+    if (takesOver) {
+      String name = init.owner().substring(0, Math.min(init.owner().length(), MAX_OWNER_LENGTH));
+      transaction.owner = new Owner(init.instance(), name, nowMs, init.timeoutMs());
+      // The earlier instance must not learn the new epoch by repeating a request.
+      transaction.last = Identity.NONE;
+    }
+    store.changed(transaction, nowMs);
+    return aborts ? concurrent() : accepted(transaction);
+  }
+
+  private TransactionResponse add(AddPartitions add, TransactionMetadata transaction, long nowMs) {
+    boolean ongoing = transaction.state() == TransactionState.ONGOING;
+    if (!transaction.isCurrent(add.producer())) {
+      return transaction.fenced(add.producer());
+    }
+    if (ongoing && transaction.partitions.containsAll(add.partitions())) {
+      return accepted(transaction);
+    }
+    if (add.verifyOnly() || add.partitions().isEmpty()) {
+      return failed(
+          ErrorCode.INVALID_TXN_STATE,
+          "the partition is not part of an open transaction of '%s'",
+          transaction.id);
+    }
+    if (transaction.state().isPrepared()) {
+      return concurrent();
+    }
+    if (!add.partitions().stream().allMatch(markers::exists)) {
+      return failed(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          "the transaction coordinator does not know the partition yet; try again");
+    }
+    transaction.startedMs = ongoing ? transaction.startedMs : nowMs;
+    transaction.become(TransactionState.ONGOING);
+    transaction.partitions.addAll(add.partitions());
+    store.changed(transaction, nowMs);
+    return accepted(transaction);
+  }
+
+  private TransactionResponse end(EndTransaction end, TransactionMetadata transaction, long nowMs) {
+    TransactionalProducer producer = end.producer();
+    TransactionState state = transaction.state();
+    boolean isCurrent = transaction.isCurrent(producer);
+    if (isCurrent && state == TransactionState.ONGOING) {
+      prepare(transaction, end.commit(), producer.legacy(), nowMs);
+      return accepted(transaction);
+    }
+    if (producer.legacy() ? isCurrent : transaction.isLast(producer)) {
+      return repeated(end, transaction);
+    }
+    if (!isCurrent) {
+      return transaction.fenced(producer);
+    }
+    if (state.isPrepared()) {
+      return concurrent();
+    }
+    if (end.commit()) {
+      return failed(
+          ErrorCode.INVALID_TXN_STATE, "'%s' has no open transaction to commit", transaction.id);
+    }
+    prepare(transaction, false, false, nowMs);
+    return accepted(transaction);
+  }
+
+  private TransactionResponse repeated(EndTransaction end, TransactionMetadata transaction) {
+    TransactionState state = transaction.state();
+    if (state.isDecided(end.commit())) {
+      return accepted(transaction);
+    }
+    if (end.producer().legacy() || state.isDecided(true)) {
+      return failed(
+          ErrorCode.INVALID_TXN_STATE,
+          "the transaction of '%s' is in the state %s",
+          transaction.id,
+          state);
+    }
+    return state.isDecided(false)
+        ? failed(
+            ErrorCode.TRANSACTION_ABORTABLE,
+            "the transaction of '%s' was open for longer than its time-out of %d ms",
+            transaction.id,
+            transaction.owner.timeoutMs())
+        : transaction.fenced(end.producer());
+  }
+
+  /** Decides the transaction. The new epoch fences its late writes. */
+  void prepare(TransactionMetadata transaction, boolean commit, boolean legacy, long nowMs) {
+    transaction.become(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
+    transaction.legacy = legacy;
+    transaction.marker = legacy ? transaction.current : transaction.current.next();
+    if (!legacy) {
+      transaction.nextEpoch(producerIds);
+    }
+    store.changed(transaction, nowMs);
+    markers.send(transaction);
+  }
+
+  private TransactionResponse accepted(TransactionMetadata transaction) {
+    return new TransactionResponse.Accepted(
+        ErrorCode.NONE, transaction.current.producerId(), transaction.current.epoch(), epoch);
+  }
+
+  private static TransactionResponse concurrent() {
+    return failed(
+        ErrorCode.CONCURRENT_TRANSACTIONS,
+        "the previous transaction has not ended in all of its partitions; check that they have leaders and enough in-sync replicas");
+  }
+
+  private static TransactionResponse failed(ErrorCode error, String format, Object... values) {
+    return new TransactionResponse.Failed(error, format.formatted(values));
+  }
+}

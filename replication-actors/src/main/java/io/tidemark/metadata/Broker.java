@@ -1,0 +1,134 @@
+package io.tidemark.metadata;
+
+import java.util.UUID;
+
+/**
+ * A registered broker.
+ *
+ * @param epoch offset of its registration record, so different for each incarnation (KIP-380)
+ * @param incarnation a new ID for each start of the process
+ * @param directoryId identifies the data directory
+ * @param address {@code host:port} of its actor system
+ * @param livenessPort a port that is open while the process lives; 0 for none
+ * @param rack empty when not set
+ * @param maxMessageBytes maximum message size of its transport
+ * @param fenced whether the broker counts as dead: it is in no ISR and leads no partition
+ * @param shuttingDown whether it is handing over its leaderships; it gets no new ones until it
+ *     registers again
+ * @param interrupted whether it was fenced since it registered; it never gets a session lease again
+ * @param expired whether it was fenced because of a session timeout since it registered; its
+ *     session lease has ended
+ * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
+ * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
+ */
+public record Broker(
+    int id,
+    long epoch,
+    UUID incarnation,
+    UUID directoryId,
+    String address,
+    int livenessPort,
+    String rack,
+    int maxMessageBytes,
+    boolean fenced,
+    boolean shuttingDown,
+    boolean interrupted,
+    boolean expired,
+    String kafkaAddress,
+    int clientPort) {
+
+  /** A broker without ports for clients. */
+  public Broker(
+      int id,
+      long epoch,
+      UUID incarnation,
+      UUID directoryId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes,
+      boolean fenced,
+      boolean shuttingDown,
+      boolean interrupted,
+      boolean expired) {
+    this(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        fenced,
+        shuttingDown,
+        interrupted,
+        expired,
+        "",
+        0);
+  }
+
+  /** The host of its address, and of its other ports. */
+  public String host() {
+    return address.substring(0, address.lastIndexOf(':'));
+  }
+
+  /** Returns whether it may join an ISR and become leader. */
+  public boolean eligible() {
+    return !fenced && !shuttingDown;
+  }
+
+  public Broker asFenced(boolean forSilence) {
+    return new Broker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        true,
+        shuttingDown,
+        true,
+        expired || forSilence,
+        kafkaAddress,
+        clientPort);
+  }
+
+  Broker asUnfenced() {
+    return new Broker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        false,
+        shuttingDown,
+        interrupted,
+        expired,
+        kafkaAddress,
+        clientPort);
+  }
+
+  public Broker withShuttingDown() {
+    return new Broker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        fenced,
+        true,
+        interrupted,
+        expired,
+        kafkaAddress,
+        clientPort);
+  }
+}

@@ -1,0 +1,72 @@
+package io.tidemark.metadata;
+
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.Compression;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Converts between metadata records and record batches. A pure core. */
+public final class MetadataFeed {
+  private static final int INITIAL_BYTES = 1_024;
+
+  private MetadataFeed() {}
+
+  /**
+   * Applies the committed records of these batches to the image.
+   *
+   * @param limit records at and after this offset are not committed
+   */
+  static MetadataImage apply(MetadataImage image, ByteBuffer batches, long limit) {
+    return change(image, batches, limit).after();
+  }
+
+  /** Like {@link #apply}, and also returns which partitions have changed. */
+  public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
+    Set<PartitionId> partitions = new LinkedHashSet<>();
+    MetadataImage next = image;
+    for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
+      if (batch.baseOffset() >= limit) {
+        break;
+      }
+      batch.validate();
+      for (Record record : batch.records()) {
+        if (record.offset() >= next.nextOffset()) {
+          MetadataRecord decoded = recordOf(batch, record);
+          next = next.apply(record.offset(), decoded);
+          if (decoded instanceof MetadataRecord.PartitionChanged changed) {
+            partitions.add(changed.partition());
+          }
+        }
+      }
+    }
+    partitions.removeIf(next::isDeleted);
+    return new MetadataChange(image, next, partitions);
+  }
+
+  /** Control batches only mark the start of an epoch. */
+  private static MetadataRecord recordOf(RecordBatch batch, Record record) {
+    if (batch.isControl()) {
+      return new MetadataRecord.LeaderStarted(-1, batch.leaderEpoch());
+    }
+    byte[] bytes = new byte[record.value().remaining()];
+    record.value().duplicate().get(bytes);
+    return MetadataRecordCodec.decode(bytes);
+  }
+
+  /** Creates one batch, so that the records are appended atomically. */
+  public static ByteBuffer batchOf(List<MetadataRecord> records, long timestamp) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, INITIAL_BYTES);
+    for (MetadataRecord record : records) {
+      ByteBuffer value = ByteBuffer.wrap(MetadataRecordCodec.encode(record));
+      builder.append(timestamp, null, value, List.of());
+    }
+    return builder.build(0, -1);
+  }
+}

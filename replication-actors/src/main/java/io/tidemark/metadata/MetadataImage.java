@@ -1,0 +1,311 @@
+package io.tidemark.metadata;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.MetadataRecord.BrokerFenced;
+import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
+import io.tidemark.protocol.MetadataRecord.BrokerShuttingDown;
+import io.tidemark.protocol.MetadataRecord.BrokerSnapshot;
+import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
+import io.tidemark.protocol.MetadataRecord.ClusterNamed;
+import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
+import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import io.tidemark.protocol.PartitionId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.OrderedPSet;
+import org.pcollections.PMap;
+import org.pcollections.PSet;
+import org.pcollections.TreePMap;
+
+/**
+ * The cluster's metadata at one offset: the result of applying all records of the metadata log.
+ * Immutable; a new image shares most of its data with the previous one.
+ *
+ * <p>Applying a record that does not fit throws an exception, for example after a gap or with a
+ * wrong broker epoch. A replica that continued would differ from the others forever.
+ *
+ * @param nextOffset offset of the next record to apply
+ * @param clusterId a random ID that is the same on all nodes: the incarnation of the first broker
+ *     that registered; null before that
+ * @param brokers the brokers by ID
+ * @param topicsByName the topics by name
+ * @param topicsById the same topics by ID
+ * @param partitions the state of each partition
+ * @param assignments the partitions with a replica on each broker
+ * @param nextProducerId all IDs below it are already assigned
+ * @param acls the access rules
+ * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
+ *     their logs when it returns
+ */
+public record MetadataImage(
+    long nextOffset,
+    UUID clusterId,
+    PMap<Integer, Broker> brokers,
+    PMap<String, Topic> topicsByName,
+    PMap<UUID, Topic> topicsById,
+    PMap<PartitionId, PartitionState> partitions,
+    PMap<Integer, PSet<PartitionId>> assignments,
+    long nextProducerId,
+    Acls acls,
+    PSet<UUID> deletedTopics) {
+  static final int MAX_DELETED_TOPICS = 10_000;
+
+  public static final MetadataImage EMPTY =
+      new MetadataImage(
+          0,
+          null,
+          TreePMap.empty(),
+          TreePMap.empty(),
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          0,
+          Acls.NONE,
+          OrderedPSet.empty());
+
+  private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
+      Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
+
+  /**
+   * @throws IllegalArgumentException when the record does not fit the metadata before it
+   */
+  public MetadataImage apply(long offset, MetadataRecord record) {
+    require(
+        offset == nextOffset,
+        "expected the record at offset %d, but got offset %d",
+        nextOffset,
+        offset);
+    Draft draft = new Draft(this);
+    if (record instanceof ClusterNamed r) {
+      draft.clusterId = r.clusterId();
+    } else if (record instanceof BrokerSnapshot r) {
+      draft.brokers = brokers.plus(r.brokerId(), restored(r));
+    } else if (record instanceof BrokerRegistered r) {
+      draft.brokers = brokers.plus(r.brokerId(), registered(offset, r));
+      draft.clusterId = clusterId == null ? r.incarnation() : clusterId;
+    } else if (record instanceof BrokerFenced r) {
+      Broker fenced = broker(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
+      draft.brokers = brokers.plus(r.brokerId(), fenced);
+    } else if (record instanceof BrokerUnfenced r) {
+      draft.brokers =
+          brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asUnfenced());
+    } else if (record instanceof BrokerShuttingDown r) {
+      draft.brokers =
+          brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).withShuttingDown());
+    } else if (record instanceof MetadataRecord.BrokerUnregistered r) {
+      require(partitionsOn(r.brokerId()).isEmpty(), "broker %d has replicas", r.brokerId());
+      draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
+      draft.assignments = assignments.minus(r.brokerId());
+    } else if (record instanceof TopicCreated r) {
+      require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
+      require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
+      draft.put(Topic.of(r));
+    } else if (record instanceof MetadataRecord.TopicConfigured r) {
+      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+      draft.put(topicsById.get(r.topicId()).withConfigs(r.configs()));
+    } else if (record instanceof MetadataRecord.TopicDeleted r) {
+      draft.delete(r.topicId());
+    } else if (record instanceof PartitionChanged r) {
+      draft.put(r.partition(), r.state());
+    } else if (record instanceof ProducerIdsGiven r) {
+      draft.nextProducerId = r.next();
+    } else if (record instanceof MetadataRecord.AclCreated r) {
+      draft.acls = acls.plus(r.acl());
+    } else if (record instanceof MetadataRecord.AclDeleted r) {
+      draft.acls = acls.minus(r.acl());
+    }
+    return draft.image(offset + 1);
+  }
+
+  /** Returns whether the partition's topic is known to be deleted. */
+  public boolean isDeleted(PartitionId partition) {
+    return deletedTopics.contains(partition.topicId());
+  }
+
+  /** The state of a partition; null when it does not exist. */
+  public PartitionState partition(PartitionId partition) {
+    return partitions.get(partition);
+  }
+
+  /**
+   * The partition's number and topic name for messages; the topic's ID when its name is unknown.
+   */
+  public String nameOf(PartitionId partition) {
+    Topic topic = topicsById.get(partition.topicId());
+    return "partition %d of topic '%s'"
+        .formatted(partition.partition(), topic == null ? partition.topicId() : topic.name());
+  }
+
+  /** The partitions of a topic in order; empty when the topic does not exist. */
+  public List<PartitionId> partitionsOf(String topic) {
+    Topic known = topic == null ? null : topicsByName.get(topic);
+    return known == null
+        ? List.of()
+        : IntStream.range(0, known.partitions())
+            .mapToObj(number -> new PartitionId(known.id(), number))
+            .toList();
+  }
+
+  /** The partitions with a replica on this broker, always in the same order. */
+  public List<PartitionId> partitionsOn(int brokerId) {
+    return assignments.getOrDefault(brokerId, HashTreePSet.empty()).stream()
+        .sorted(BY_TOPIC_AND_NUMBER)
+        .toList();
+  }
+
+  /** The smallest maximum message size of all registered brokers; unlimited when there are none. */
+  public int smallestMaxMessageBytes() {
+    return brokers.values().stream()
+        .mapToInt(Broker::maxMessageBytes)
+        .min()
+        .orElse(Integer.MAX_VALUE);
+  }
+
+  /** The same metadata at another offset. */
+  MetadataImage at(long offset) {
+    return new Draft(this).image(offset);
+  }
+
+  private static Broker restored(BrokerSnapshot r) {
+    return new Broker(
+        r.brokerId(),
+        r.brokerEpoch(),
+        r.incarnation(),
+        r.directoryId(),
+        r.address(),
+        r.livenessPort(),
+        r.rack(),
+        r.maxMessageBytes(),
+        r.fenced(),
+        r.shuttingDown(),
+        r.interrupted(),
+        r.expired(),
+        r.kafkaAddress(),
+        r.clientPort());
+  }
+
+  private static Broker registered(long offset, BrokerRegistered r) {
+    return new Broker(
+        r.brokerId(),
+        offset,
+        r.incarnation(),
+        r.directoryId(),
+        r.address(),
+        r.livenessPort(),
+        Objects.requireNonNullElse(r.rack(), ""),
+        r.maxMessageBytes(),
+        true,
+        false,
+        false,
+        false,
+        r.kafkaAddress(),
+        r.clientPort());
+  }
+
+  private Broker broker(int id, long epoch) {
+    Broker broker = brokers.get(id);
+    require(
+        broker != null && broker.epoch() == epoch,
+        "broker %d is not registered with epoch %d",
+        id,
+        epoch);
+    return broker;
+  }
+
+  private static void require(boolean holds, String message, Object... arguments) {
+    if (!holds) {
+      throw new IllegalArgumentException(message.formatted(arguments));
+    }
+  }
+
+  /** The components of the next image while a record is applied. */
+  private static final class Draft {
+    private UUID clusterId;
+    private PMap<Integer, Broker> brokers;
+    private PMap<String, Topic> topicsByName;
+    private PMap<UUID, Topic> topicsById;
+    private PMap<PartitionId, PartitionState> partitions;
+    private PMap<Integer, PSet<PartitionId>> assignments;
+    private long nextProducerId;
+    private Acls acls;
+    private PSet<UUID> deletedTopics;
+
+    private Draft(MetadataImage image) {
+      clusterId = image.clusterId;
+      brokers = image.brokers;
+      topicsByName = image.topicsByName;
+      topicsById = image.topicsById;
+      partitions = image.partitions;
+      assignments = image.assignments;
+      nextProducerId = image.nextProducerId;
+      acls = image.acls;
+      deletedTopics = image.deletedTopics;
+    }
+
+    private void put(Topic topic) {
+      topicsByName = topicsByName.plus(topic.name(), topic);
+      topicsById = topicsById.plus(topic.id(), topic);
+    }
+
+    private void put(PartitionId id, PartitionState next) {
+      Topic topic = topicsById.get(id.topicId());
+      require(topic != null, "partition %s belongs to a topic that does not exist", id);
+      if (id.partition() >= topic.partitions()) {
+        put(topic.withPartitions(id.partition() + 1));
+      }
+      PartitionState before = partitions.get(id);
+      List<Integer> left = before == null ? List.of() : before.replicas();
+      if (!left.equals(next.replicas())) {
+        left.forEach(broker -> assignments = assignments.plus(broker, on(broker).minus(id)));
+        next.replicas()
+            .forEach(broker -> assignments = assignments.plus(broker, on(broker).plus(id)));
+      }
+      partitions = partitions.plus(id, next);
+    }
+
+    private void delete(UUID topicId) {
+      deletedTopics = deletedTopics.plus(topicId);
+      if (deletedTopics.size() > MAX_DELETED_TOPICS) {
+        deletedTopics = deletedTopics.minus(deletedTopics.iterator().next());
+      }
+      Topic topic = topicsById.get(topicId);
+      if (topic == null) {
+        return;
+      }
+      topicsByName = topicsByName.minus(topic.name());
+      topicsById = topicsById.minus(topicId);
+      for (int i = 0; i < topic.partitions(); i++) {
+        PartitionId id = new PartitionId(topicId, i);
+        for (int broker : partitions.get(id).replicas()) {
+          assignments = assignments.plus(broker, on(broker).minus(id));
+        }
+        partitions = partitions.minus(id);
+      }
+    }
+
+    private PSet<PartitionId> on(int broker) {
+      return assignments.getOrDefault(broker, HashTreePSet.empty());
+    }
+
+    private MetadataImage image(long nextOffset) {
+      return new MetadataImage(
+          nextOffset,
+          clusterId,
+          brokers,
+          topicsByName,
+          topicsById,
+          partitions,
+          assignments,
+          nextProducerId,
+          acls,
+          deletedTopics);
+    }
+  }
+}

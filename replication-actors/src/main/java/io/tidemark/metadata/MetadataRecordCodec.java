@@ -1,0 +1,79 @@
+package io.tidemark.metadata;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.CborCodec;
+import io.tidemark.protocol.MetadataRecord;
+import java.util.Map;
+
+/**
+ * Encodes a {@link MetadataRecord} for the metadata log: a version byte, then CBOR. The names of
+ * record types are fixed here, so that a class can be renamed and old logs stay readable.
+ */
+public final class MetadataRecordCodec {
+  private static final CborCodec<MetadataRecord> CODEC =
+      new CborCodec<>(
+          "metadata",
+          MetadataRecord.class,
+          Map.of(
+              MetadataRecord.class, Kinds.class,
+              PartitionState.class, ByPosition.class));
+
+  private MetadataRecordCodec() {}
+
+  public static byte[] encode(MetadataRecord record) {
+    return CODEC.encode(record);
+  }
+
+  /**
+   * @throws IllegalArgumentException when a later release wrote the record, or the bytes are not a
+   *     metadata record
+   */
+  public static MetadataRecord decode(byte[] bytes) {
+    return CODEC.decode(bytes);
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
+  @JsonSubTypes({
+    @Type(value = MetadataRecord.LeaderStarted.class, name = "leader-started"),
+    @Type(value = MetadataRecord.BrokerRegistered.class, name = "broker-registered"),
+    @Type(value = MetadataRecord.BrokerFenced.class, name = "broker-fenced"),
+    @Type(value = MetadataRecord.BrokerUnfenced.class, name = "broker-unfenced"),
+    @Type(value = MetadataRecord.BrokerShuttingDown.class, name = "broker-shutting-down"),
+    @Type(value = MetadataRecord.BrokerUnregistered.class, name = "broker-unregistered"),
+    @Type(value = MetadataRecord.BrokerSnapshot.class, name = "broker-snapshot"),
+    @Type(value = MetadataRecord.ClusterNamed.class, name = "cluster-named"),
+    @Type(value = MetadataRecord.TopicCreated.class, name = "topic-created"),
+    @Type(value = MetadataRecord.TopicConfigured.class, name = "topic-configured"),
+    @Type(value = MetadataRecord.TopicDeleted.class, name = "topic-deleted"),
+    @Type(value = MetadataRecord.PartitionChanged.class, name = "partition-changed"),
+    @Type(value = MetadataRecord.ProducerIdsGiven.class, name = "producer-ids-given"),
+    @Type(value = MetadataRecord.NoOperation.class, name = "no-operation"),
+    @Type(value = MetadataRecord.AclCreated.class, name = "acl-created"),
+    @Type(value = MetadataRecord.AclDeleted.class, name = "acl-deleted"),
+  })
+  private interface Kinds {}
+
+  /**
+   * Written as an array without field names. A broker failure changes all of its partitions in one
+   * batch, which must stay small.
+   */
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({
+    "replicas",
+    "isr",
+    "elr",
+    "leader",
+    "leaderEpoch",
+    "partitionEpoch",
+    "recovering",
+    "adding",
+    "removing",
+    "offline"
+  })
+  private interface ByPosition {}
+}

@@ -1,0 +1,61 @@
+package io.tidemark.metadata;
+
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.MetadataRecord.BrokerSnapshot;
+import io.tidemark.protocol.MetadataRecord.ClusterNamed;
+import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
+import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Stores an image as the shortest list of records that produces it, in one record batch with its
+ * checksum (KIP-630). A pure core.
+ */
+public final class MetadataSnapshot {
+  private MetadataSnapshot() {}
+
+  public static ByteBuffer of(MetadataImage image) {
+    List<MetadataRecord> records = new ArrayList<>();
+    if (image.clusterId() != null) {
+      records.add(new ClusterNamed(image.clusterId()));
+    }
+    for (Broker broker : image.brokers().values()) {
+      records.add(
+          new BrokerSnapshot(
+              broker.id(),
+              broker.epoch(),
+              broker.incarnation(),
+              broker.directoryId(),
+              broker.address(),
+              broker.livenessPort(),
+              broker.rack(),
+              broker.maxMessageBytes(),
+              broker.fenced(),
+              broker.shuttingDown(),
+              broker.interrupted(),
+              broker.expired(),
+              broker.kafkaAddress(),
+              broker.clientPort()));
+    }
+    for (Topic topic : image.topicsByName().values()) {
+      records.add(new TopicCreated(topic.name(), topic.id(), topic.configs(), topic.defaults()));
+      image
+          .partitionsOf(topic.name())
+          .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
+    }
+    image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
+    image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
+    records.add(new ProducerIdsGiven(image.nextProducerId()));
+    return MetadataFeed.batchOf(records, 0);
+  }
+
+  /**
+   * @param endOffset offset of the first record that the content does not cover
+   */
+  public static MetadataImage load(ByteBuffer content, long endOffset) {
+    return MetadataFeed.apply(MetadataImage.EMPTY, content, Long.MAX_VALUE).at(endOffset);
+  }
+}

@@ -1,0 +1,48 @@
+package io.tidemark.metadata;
+
+import io.tidemark.protocol.MetadataRecord;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * One creation of a topic.
+ *
+ * @param id a new ID each time a topic with this name is created
+ * @param partitions number of partitions; they are numbered from 0
+ * @param configs the settings as text, as requested
+ * @param defaults the defaults at its creation, for all other settings
+ * @param config the parsed settings
+ */
+public record Topic(
+    String name,
+    UUID id,
+    int partitions,
+    Map<String, String> configs,
+    Map<String, String> defaults,
+    TopicConfig config) {
+  static Topic of(MetadataRecord.TopicCreated created) {
+    return new Topic(
+            created.name(), created.topicId(), 0, Map.of(), created.defaults(), TopicConfig.DEFAULT)
+        .withConfigs(created.configs());
+  }
+
+  /** Its own settings, and the defaults of the others. */
+  public Map<String, String> allConfigs() {
+    return withDefaults(configs);
+  }
+
+  private Map<String, String> withDefaults(Map<String, String> own) {
+    Map<String, String> all = new TreeMap<>(defaults);
+    all.putAll(own);
+    return all;
+  }
+
+  public Topic withConfigs(Map<String, String> own) {
+    return new Topic(name, id, partitions, own, defaults, TopicConfig.parse(withDefaults(own)));
+  }
+
+  Topic withPartitions(int count) {
+    return new Topic(name, id, count, configs, defaults, config);
+  }
+}

@@ -1,0 +1,218 @@
+package io.tidemark.metadata;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A topic's settings.
+ *
+ * @param minInsyncReplicas a write is committed only while at least this many replicas are in sync,
+ *     but never more than the replication factor, see {@link #minIsr}
+ * @param uncleanLeaderElection whether a replica that may lack committed records can become leader
+ *     when no other is left. This gives availability, but can lose acknowledged records
+ * @param maxMessageBytes maximum size of a record batch
+ * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
+ *     keeps all
+ * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
+ * @param timestampAfterMaxMs maximum distance of a record's timestamp ahead of the leader's clock;
+ *     {@link #UNLIMITED} allows any timestamp
+ */
+public record TopicConfig(
+    int minInsyncReplicas,
+    boolean uncleanLeaderElection,
+    int maxMessageBytes,
+    long retentionBytes,
+    long retentionMs,
+    long timestampAfterMaxMs) {
+
+  public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
+  public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
+  public static final String MAX_MESSAGE_BYTES = "max-message-bytes";
+  public static final String RETENTION_BYTES = "retention-bytes";
+  public static final String RETENTION_TIME = "retention-time";
+  public static final String TIMESTAMP_AFTER_MAX = "message-timestamp-after-max";
+
+  public static final String CLEANUP_POLICY = "cleanup-policy";
+  public static final long UNLIMITED = -1;
+
+  /** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
+  public static final Set<String> WITHOUT_EFFECT =
+      Set.of(
+          "compression.type",
+          "delete.retention.ms",
+          "file.delete.delay.ms",
+          "index.interval.bytes",
+          "max.compaction.lag.ms",
+          "message.timestamp.type",
+          "min.cleanable.dirty.ratio",
+          "min.compaction.lag.ms",
+          "preallocate",
+          "segment.bytes",
+          "segment.index.bytes",
+          "segment.jitter.ms",
+          "segment.ms");
+
+  /**
+   * A batch of the metadata log must fit into a message, and has the settings as they are given.
+   */
+  private static final int MAX_VALUE_LENGTH = 100;
+
+  /**
+   * Allows a record of 1 MiB with the overhead of its batch. Deletes no records unless the topic
+   * requests it.
+   */
+  public static final TopicConfig DEFAULT =
+      new TopicConfig(
+          2, false, 1_048_576 + 4_096, UNLIMITED, UNLIMITED, TimeUnit.HOURS.toMillis(1));
+
+  private static final String NO_LIMIT = "unlimited";
+  private static final long LONGEST_MS = TimeUnit.DAYS.toMillis(36_500);
+  private static final Pattern DURATION = Pattern.compile("(\\d{1,15}) ?(ms|s|m|h|d)");
+  private static final Map<String, TimeUnit> UNITS =
+      Map.of(
+          "ms", TimeUnit.MILLISECONDS,
+          "s", TimeUnit.SECONDS,
+          "m", TimeUnit.MINUTES,
+          "h", TimeUnit.HOURS,
+          "d", TimeUnit.DAYS);
+
+  /**
+   * @throws IllegalArgumentException with the setting's name, its value and the allowed values
+   */
+  public static TopicConfig parse(Map<String, String> configs) {
+    TopicConfig parsed = DEFAULT;
+    for (Map.Entry<String, String> entry : new TreeMap<>(configs).entrySet()) {
+      parsed = parsed.with(entry.getKey(), entry.getValue());
+    }
+    // There is no compaction. Keeping every record also keeps the last one of each key.
+    return keepsEveryRecord(configs)
+        ? parsed.with(RETENTION_BYTES, NO_LIMIT).with(RETENTION_TIME, NO_LIMIT)
+        : parsed;
+  }
+
+  /** Returns whether these settings ask for compaction instead of retention. */
+  public static boolean keepsEveryRecord(Map<String, String> configs) {
+    return "compact".equals(configs.get(CLEANUP_POLICY));
+  }
+
+  /** Describes why the settings are invalid; null for valid ones. */
+  public static String problemOf(Map<String, String> configs) {
+    for (Map.Entry<String, String> setting : configs.entrySet()) {
+      if (setting.getValue() == null) {
+        return "setting '%s' has no value; omit the setting to use its default"
+            .formatted(setting.getKey());
+      }
+      if (setting.getValue().length() > MAX_VALUE_LENGTH) {
+        return "the value of '%s' has more than %d characters"
+            .formatted(setting.getKey(), MAX_VALUE_LENGTH);
+      }
+    }
+    try {
+      parse(configs);
+      return null;
+    } catch (IllegalArgumentException e) {
+      return e.getMessage();
+    }
+  }
+
+  /** min(min ISR, replication factor): an ISR below this size commits nothing. */
+  public int minIsr(int replicationFactor) {
+    return Math.min(minInsyncReplicas, replicationFactor);
+  }
+
+  private TopicConfig with(String key, String value) {
+    int minInsync = minInsyncReplicas;
+    boolean unclean = uncleanLeaderElection;
+    int largest = maxMessageBytes;
+    long bytes = retentionBytes;
+    long ms = retentionMs;
+    long afterMax = timestampAfterMaxMs;
+    switch (key) {
+      case MIN_INSYNC_REPLICAS -> minInsync = (int) number(key, value, 1, 32_767, "");
+      case UNCLEAN_LEADER_ELECTION -> unclean = flag(key, value);
+      case MAX_MESSAGE_BYTES -> largest = (int) number(key, value, 1_024, 1_073_741_824, "");
+      case RETENTION_BYTES -> bytes = retentionBytes(key, value);
+      case RETENTION_TIME -> ms = duration(key, value);
+      case TIMESTAMP_AFTER_MAX -> afterMax = duration(key, value);
+      case CLEANUP_POLICY ->
+          oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact");
+      case "message.timestamp.type" -> oneOf(key, value, "CreateTime");
+      default -> requireKnown(key, value);
+    }
+    return new TopicConfig(minInsync, unclean, largest, bytes, ms, afterMax);
+  }
+
+  private static void requireKnown(String key, String value) {
+    if (!WITHOUT_EFFECT.contains(key)) {
+      throw refused(
+          "unknown setting " + key,
+          value,
+          String.join(
+              ", ",
+              MIN_INSYNC_REPLICAS,
+              UNCLEAN_LEADER_ELECTION,
+              MAX_MESSAGE_BYTES,
+              RETENTION_BYTES,
+              RETENTION_TIME,
+              TIMESTAMP_AFTER_MAX,
+              CLEANUP_POLICY));
+    }
+  }
+
+  private static void oneOf(String key, String value, String... allowed) {
+    if (!List.of(allowed).contains(value)) {
+      throw refused(key, value, String.join(" or ", allowed));
+    }
+  }
+
+  private static long retentionBytes(String key, String value) {
+    return value.equals(NO_LIMIT)
+        ? UNLIMITED
+        : number(key, value, 1, Long.MAX_VALUE, ", or " + NO_LIMIT);
+  }
+
+  private static long duration(String key, String value) {
+    if (value.equals(NO_LIMIT)) {
+      return UNLIMITED;
+    }
+    Matcher duration = DURATION.matcher(value);
+    long ms =
+        duration.matches()
+            ? UNITS.get(duration.group(2)).toMillis(Long.parseLong(duration.group(1)))
+            : -1;
+    if (ms < 1 || ms > LONGEST_MS) {
+      throw refused(
+          key, value, "1 ms to 36500 d, as a number and ms, s, m, h or d; or " + NO_LIMIT);
+    }
+    return ms;
+  }
+
+  private static long number(String key, String value, long from, long to, String orElse) {
+    String allowed = "an integer from " + from + " to " + to + orElse;
+    try {
+      long number = Long.parseLong(value);
+      if (number < from || number > to) {
+        throw refused(key, value, allowed);
+      }
+      return number;
+    } catch (NumberFormatException e) {
+      throw refused(key, value, allowed);
+    }
+  }
+
+  private static boolean flag(String key, String value) {
+    if ("true".equals(value) || "false".equals(value)) {
+      return Boolean.parseBoolean(value);
+    }
+    throw refused(key, value, "true or false");
+  }
+
+  private static IllegalArgumentException refused(String key, String value, String allowed) {
+    return new IllegalArgumentException("%s = %s; allowed: %s".formatted(key, value, allowed));
+  }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.replica.actor;
+
+import akka.actor.typed.ActorRef;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.replica.ReplicaStatus;
+import io.tidemark.wire.ReplicaMessage;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The replicas that run in this process. Each replica adds and removes itself. Others in the
+ * process find it here without sending a message. Thread-safe.
+ */
+public final class LocalReplicas {
+  private static final String STOPPED =
+      "the replica has stopped; it is unknown whether the record was written";
+
+  /** A running replica and its unanswered requests. */
+  private record Running(
+      ActorRef<ReplicaMessage> ref, Set<Pending<?>> pending, ReplicaOffsets offsets) {}
+
+  /**
+   * A request and its answer. The thread that removes it from the replica's set sends the answer,
+   * so there is exactly one.
+   */
+  private static final class Pending<A extends ReplicaResponse> {
+    private final ReplicaRequest<A> request;
+    private final Consumer<A> answer;
+
+    Pending(ReplicaRequest<A> request, Consumer<A> answer) {
+      this.request = request;
+      this.answer = answer;
+    }
+
+    void refuse(String reason) {
+      answer.accept(
+          request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN, reason));
+    }
+  }
+
+  private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+
+  /** Returns where the replica publishes its offsets. */
+  ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+    ReplicaOffsets offsets = new ReplicaOffsets();
+    running.put(partition, new Running(replica, ConcurrentHashMap.newKeySet(), offsets));
+    return offsets;
+  }
+
+  /** Removes a replica, unless a new one of the same partition has already been added. */
+  void leave(PartitionId partition, ActorRef<ReplicaMessage> replica) {
+    Running left = running.get(partition);
+    if (left != null && left.ref().equals(replica)) {
+      running.remove(partition, left);
+      left.pending().forEach(each -> refuse(left, each));
+    }
+  }
+
+  private static void refuse(Running left, Pending<?> pending) {
+    if (left.pending().remove(pending)) {
+      pending.refuse(STOPPED);
+    }
+  }
+
+  /** Returns null when no replica of the partition runs here. */
+  public ActorRef<ReplicaMessage> find(PartitionId partition) {
+    Running found = running.get(partition);
+    return found == null ? null : found.ref();
+  }
+
+  /**
+   * Sends a request to the local replica.
+   *
+   * @param answer receives exactly one answer, even if the replica stops
+   * @param <A> type of the response
+   */
+  public <A extends ReplicaResponse> void ask(ReplicaRequest<A> request, Consumer<A> answer) {
+    ask(request, false, answer);
+  }
+
+  /**
+   * @param internal whether the request comes from a coordinator of this broker
+   */
+  public <A extends ReplicaResponse> void ask(
+      ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
+    Running found = running.get(request.partition());
+    Pending<A> pending = new Pending<>(request, answer);
+    if (found == null) {
+      pending.refuse("this broker runs no replica of the partition; nothing was written");
+      return;
+    }
+    found.pending().add(pending);
+    found
+        .ref()
+        .tell(
+            PartitionReplica.Request.of(
+                request,
+                internal,
+                response -> {
+                  if (found.pending().remove(pending)) {
+                    answer.accept(response);
+                  }
+                }));
+    if (running.get(request.partition()) != found) {
+      // The replica may have stopped before this request was added, and would not answer it.
+      refuse(found, pending);
+    }
+  }
+
+  /** A replica's offsets, with what its broker knows about its log. */
+  public ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
+    Running found = running.get(partition);
+    return (found == null ? new ReplicaOffsets() : found.offsets())
+        .status(partition, failure, damaged);
+  }
+}

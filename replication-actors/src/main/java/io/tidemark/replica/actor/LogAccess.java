@@ -1,0 +1,173 @@
+package io.tidemark.replica.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ChildFailed;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.log.BatchReader;
+import io.tidemark.log.EntrySource;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.log.PartitionLog;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.record.FileRegion;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.wire.ReplicaMessage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Gives a replica's actor access to its log: the event-sourced child that writes it, the cache of
+ * its end, and the disk.
+ */
+public final class LogAccess {
+
+  /**
+   * Where logs are stored.
+   *
+   * @param journal path of the journal plugin's settings
+   * @param snapshotStore path of the snapshot store's settings
+   * @param source reads events back from the journal
+   * @param cacheBudget memory limit for all caches of the node
+   * @param diskFull returns why records are rejected; null while there is enough disk space
+   */
+  public record Place(
+      String journal,
+      String snapshotStore,
+      EntrySource source,
+      TailCache.Budget cacheBudget,
+      Supplier<String> diskFull) {}
+
+  private final ActorRef<PartitionLog.Command> writer;
+  private final BatchReader reader;
+  private final TailCache cache;
+  private final Executor blocking;
+  private final Supplier<String> diskFull;
+  private LogEvent writing;
+
+  /**
+   * Starts the log's actor as a watched child.
+   *
+   * @param owner receives its notices
+   */
+  public LogAccess(
+      ActorContext<ReplicaMessage> context,
+      Place place,
+      String persistenceId,
+      ActorRef<PartitionLog.Notice> owner) {
+    this.reader = new BatchReader(place.source(), persistenceId);
+    this.cache = new TailCache(place.cacheBudget());
+    this.diskFull = place.diskFull();
+    this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+    this.writer =
+        context.spawn(
+            PartitionLog.create(persistenceId, place.journal(), place.snapshotStore(), owner),
+            "log",
+            DispatcherSelector.sameAsParent());
+    context.watch(writer);
+  }
+
+  /** Why records should be rejected; null while there is enough disk space. */
+  public String diskFull() {
+    return diskFull.get();
+  }
+
+  public void persist(LogEvent event) {
+    writing = event;
+    writer.tell(new PartitionLog.Persist(event));
+  }
+
+  /** Deletes all data; {@link PartitionLog.Erased} follows when that is done. */
+  public void erase() {
+    cache.clear();
+    writer.tell(new PartitionLog.Erase());
+  }
+
+  /** The event in flight is durable, so its records can be read. */
+  public void persisted(LogState state) {
+    if (writing instanceof LogEvent.BatchesAppended appended) {
+      cache.append(appended.content().list(), System.nanoTime());
+    } else if (writing instanceof LogEvent.LogTruncated) {
+      cache.truncate(state.endOffset());
+    } else if (writing instanceof LogEvent.LogRestarted
+        || writing instanceof LogEvent.SnapshotInstalled) {
+      cache.clear();
+    }
+    writing = null;
+  }
+
+  /** Returns the batches if they are in memory; otherwise null. */
+  public ByteBuffer cached(long from, long limit, int maxBytes) {
+    return cache.read(from, limit, maxBytes);
+  }
+
+  /** Reads the batches from disk, on another thread than the actor's. */
+  public CompletionStage<ByteBuffer> read(LogState log, long from, long limit, int maxBytes) {
+    return offThread(() -> reader.read(log, from, limit, maxBytes));
+  }
+
+  /** Reads the answer to a fetch from disk, on another thread than the actor's. */
+  CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
+    return offThread(
+        () -> {
+          List<FileRegion> regions =
+              reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
+          return regions.isEmpty()
+              ? ReadAnswers.found(
+                  read, reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
+              : read.head().withRegions(regions);
+        });
+  }
+
+  /**
+   * Finds the first record with this timestamp or a later one; null when there is none. Runs on
+   * another thread than the actor's.
+   */
+  public CompletionStage<BatchReader.Found> find(LogState log, long timestamp, long limit) {
+    return offThread(() -> reader.find(log, timestamp, limit));
+  }
+
+  private interface DiskRead<T> {
+    T run() throws IOException;
+  }
+
+  private <T> CompletionStage<T> offThread(DiskRead<T> read) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return read.run();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        blocking);
+  }
+
+  /** Why the log's actor has ended; its owner watches it. */
+  public static Throwable failureOf(Terminated terminated) {
+    return terminated instanceof ChildFailed failed
+        ? failed.getCause()
+        : new IllegalStateException("the log's actor has stopped");
+  }
+
+  /** The message of the original cause, because the outer exceptions only repeat it. */
+  public static String reasonOf(Throwable failure) {
+    Throwable cause = failure;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+  }
+
+  /** Returns the cache's memory to the node's budget. */
+  public void close() {
+    cache.clear();
+  }
+}

@@ -1,0 +1,485 @@
+package io.tidemark.replica.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Terminated;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.common.PartitionState;
+import io.tidemark.log.LogDamage;
+import io.tidemark.log.PartitionLog;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.replica.DelayedWakeUps;
+import io.tidemark.replica.PartitionView;
+import io.tidemark.replica.PendingRequests;
+import io.tidemark.replica.ReplicaCore;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.actor.ReplicaNotice.AskCoordinator;
+import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaErased;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.actor.ReplicaNotice.ViewTaken;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
+import io.tidemark.security.RequestGate;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.Callers;
+import io.tidemark.wire.ReplicaMessage;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * One replica of a partition as an actor. It converts messages to inputs of {@link ReplicaCore} and
+ * executes the effects. Its log is a child actor.
+ *
+ * <p>It stops when its log fails. After a restart, it recovers the state that is on disk.
+ */
+public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
+
+  /** Newer metadata from this node's broker. */
+  public record TakeView(PartitionView view) implements ReplicaMessage.Local {}
+
+  /** Stops the replica and deletes its data; {@link ReplicaErased} confirms it to the broker. */
+  public record Remove() implements ReplicaMessage.Local {}
+
+  /**
+   * A request from this process that has already passed the {@link RequestGate}.
+   *
+   * @param internal whether it comes from a coordinator on this broker. Only such requests can
+   *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
+   *     it
+   * @param answer receives the answer on the replica's thread; receives nothing when the replica
+   *     stops
+   */
+  public record Request(
+      ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> answer)
+      implements ReplicaMessage.Local {
+
+    @SuppressWarnings("unchecked")
+    static <A extends ReplicaResponse> Request of(
+        ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
+      return new Request(request, internal, response -> answer.accept((A) response));
+    }
+  }
+
+  /**
+   * Runs {@code ready} when there are readable records after this offset, or when the replica's
+   * role has changed. Does not run it when the replica stops first.
+   */
+  public record AwaitRecords(long beyond, IsolationLevel isolation, DelayedWakeUps.WakeUp ready)
+      implements ReplicaMessage.Local {}
+
+  /** Stops the replica normally. */
+  public record Stop() implements ReplicaMessage.Local {}
+
+  private record LogSaid(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
+
+  private record ControllerSaid(BrokerMessage.ControllerAnswered answer)
+      implements ReplicaMessage.Local {}
+
+  private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private record LocatePeers() implements ReplicaMessage.Local {}
+
+  private record CheckRetention() implements ReplicaMessage.Local {}
+
+  /**
+   * Objects that all replicas of a node share.
+   *
+   * @param self the broker's ID
+   * @param throttle shared by all replicas
+   * @param locator finds replicas on other brokers
+   * @param running the registry of running replicas
+   * @param broker this node's broker, which forwards requests to the controller
+   * @param names readable names of partitions
+   * @param gate checks each request from outside
+   */
+  public record Node(
+      int self,
+      ReplicaSettings settings,
+      Throttle throttle,
+      LogAccess.Place place,
+      PeerLocator locator,
+      LocalReplicas running,
+      ActorRef<BrokerMessage> broker,
+      Function<PartitionId, String> names,
+      RequestGate gate) {}
+
+  private static final Duration LOCATE_AGAIN = Duration.ofMillis(200);
+  private static final Duration WITHOUT_RECORDS = Duration.ofSeconds(1);
+
+  private final Node node;
+  private final PartitionId partition;
+  private final TimerScheduler<ReplicaMessage> timers;
+  private final ReplicaCore core;
+  private final LogAccess log;
+  private final Peers peers;
+  private final DataChannels channels;
+  private final PendingRequests pendingRequests;
+  private final ReadAnswers reads;
+  private final DeadlineTimer deadline;
+  private final ReplicaOffsets offsets;
+  private final DelayedWakeUps wakeUps;
+  private final ActorRef<BrokerMessage.ControllerAnswered> controllerAnswers;
+  private long unansweredFetch = -1;
+  private int unansweredLeader;
+  private boolean removed;
+
+  private PartitionReplica(
+      ActorContext<ReplicaMessage> context,
+      TimerScheduler<ReplicaMessage> timers,
+      Node node,
+      PartitionId partition) {
+    super(context);
+    context.setLoggerName(PartitionReplica.class);
+    this.node = node;
+    this.partition = partition;
+    this.timers = timers;
+    this.core = new ReplicaCore(node.self(), partition, node.settings(), node.throttle());
+    this.wakeUps = new DelayedWakeUps(core);
+    this.channels = DataChannels.get(context.getSystem());
+    this.pendingRequests = new PendingRequests();
+    this.peers = new Peers(partition, node.locator(), context.getSelf(), channels);
+    this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
+    this.controllerAnswers =
+        context.messageAdapter(BrokerMessage.ControllerAnswered.class, ControllerSaid::new);
+    this.log =
+        new LogAccess(
+            context,
+            node.place(),
+            persistenceId(partition, node.self()),
+            context.messageAdapter(PartitionLog.Notice.class, LogSaid::new));
+    this.reads =
+        new ReadAnswers(
+            context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
+    this.offsets = node.running().enter(partition, context.getSelf());
+    timers.startTimerWithFixedDelay(
+        new CheckRetention(), Duration.ofMillis(node.settings().retentionCheckMs()));
+  }
+
+  public static Behavior<ReplicaMessage> create(Node node, PartitionId partition) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new PartitionReplica(context, timers, node, partition)));
+  }
+
+  /** The name of a replica's log: {@code <topic id>-<partition>@<broker>}. */
+  public static String persistenceId(PartitionId partition, int broker) {
+    return partition + "@" + broker;
+  }
+
+  @Override
+  public Receive<ReplicaMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(ReplicaMessage.Ask.class, this::onAsk)
+        .onMessage(ReplicaMessage.Reply.class, this::onReply)
+        .onMessage(LogSaid.class, this::onLogSaid)
+        .onMessage(Request.class, it -> ask(it.request(), it.internal(), it.answer()))
+        .onMessage(ReadAnswers.WasRead.class, this::onWasRead)
+        .onMessage(ReadAnswers.Sent.class, this::onSent)
+        .onMessage(TimePassed.class, this::onTimePassed)
+        .onMessage(AwaitRecords.class, this::onAwaitRecords)
+        .onMessage(CheckRetention.class, this::onCheckRetention)
+        .onMessage(ReplicaMessage.Locate.class, this::onLocate)
+        .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
+        .onMessage(ReplicaMessage.Located.class, this::onLocated)
+        .onMessage(LocatePeers.class, this::onLocatePeers)
+        .onMessage(TakeView.class, this::onTakeView)
+        .onMessage(ControllerSaid.class, this::onControllerSaid)
+        .onMessage(Stop.class, this::onStop)
+        .onMessage(Remove.class, this::onRemove)
+        .onSignal(Terminated.class, this::onLogTerminated)
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<ReplicaMessage> onAsk(ReplicaMessage.Ask ask) {
+    pass(ask, ask.request());
+    return this;
+  }
+
+  private <A extends ReplicaResponse> void pass(ReplicaMessage.Ask ask, ReplicaRequest<A> request) {
+    node.gate()
+        .pass(
+            Callers.of(ask.replyTo()),
+            request,
+            response ->
+                channels.tell(ask.replyTo(), new ReplicaMessage.Reply(ask.requestId(), response)),
+            answer -> ask(request, false, answer));
+  }
+
+  private <A extends ReplicaResponse> Behavior<ReplicaMessage> ask(
+      ReplicaRequest<?> request, boolean internal, Consumer<A> answer) {
+    long token = pendingRequests.remember(answer);
+    String full =
+        request instanceof ProduceRequest && !internal && core.isLeader() ? log.diskFull() : null;
+    if (full != null) {
+      CurrentLeader self = new CurrentLeader(node.self(), core.leaderEpoch());
+      pendingRequests.answer(token, request.refused(ErrorCode.DISK_FULL, self, full));
+      return this;
+    }
+    return run(new ReplicaInput.Asked(token, request, internal, System.currentTimeMillis()));
+  }
+
+  private Behavior<ReplicaMessage> onAwaitRecords(AwaitRecords await) {
+    wakeUps.add(await.beyond(), await.isolation(), await.ready());
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onReply(ReplicaMessage.Reply reply) {
+    if (reply.response() instanceof FetchResponse fetched
+        && fetched.records().hasRemaining()
+        && log.diskFull() != null) {
+      // The answer is still useful: the leader's log start offset tells which records can be
+      // deleted here.
+      timers.startSingleTimer(
+          new ReplicaMessage.Reply(reply.requestId(), fetched.withRecords(ByteBuffer.allocate(0))),
+          WITHOUT_RECORDS);
+      return this;
+    }
+    if (reply.requestId() == unansweredFetch) {
+      unansweredFetch = -1;
+    }
+    return run(new ReplicaInput.Answered(reply.requestId(), reply.response()));
+  }
+
+  private Behavior<ReplicaMessage> onCheckRetention(CheckRetention tick) {
+    return run(new ReplicaInput.CheckRetention(System.currentTimeMillis()));
+  }
+
+  private Behavior<ReplicaMessage> onLocate(ReplicaMessage.Locate locate) {
+    locate
+        .replyTo()
+        .tell(
+            new ReplicaMessage.Located(
+                partition, node.self(), getContext().getSelf(), channels.port()));
+    return this;
+  }
+
+  /** A replica does not answer while it is recovering. */
+  private Behavior<ReplicaMessage> onDescribe(ReplicaMessage.Describe describe) {
+    if (core.log() != null) {
+      describe
+          .replyTo()
+          .tell(
+              new ReplicaMessage.Described(
+                  partition,
+                  node.self(),
+                  core.isLeader(),
+                  core.leaderEpoch(),
+                  core.log().lastEpoch(),
+                  core.log().startOffset(),
+                  core.log().endOffset(),
+                  core.highWatermark(),
+                  core.truncatedRecords(),
+                  core.refusedBatches(),
+                  null,
+                  core.log().bytes() - core.log().deadBytes()));
+    }
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onLocated(ReplicaMessage.Located located) {
+    peers.located(located);
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onLocatePeers(LocatePeers tick) {
+    if (peers.locateWaiting()) {
+      timers.startSingleTimer(tick, LOCATE_AGAIN);
+    }
+    return this;
+  }
+
+  /** Applies metadata. A replica that is restarting gets it again later. */
+  private Behavior<ReplicaMessage> onTakeView(TakeView take) {
+    if (removed) {
+      return this;
+    }
+    peers.viewChanged(take.view());
+    wakeUps.all();
+    node.broker().tell(new ViewTaken(partition, take.view()));
+    return run(new ReplicaInput.ViewChanged(take.view()));
+  }
+
+  private Behavior<ReplicaMessage> onControllerSaid(ControllerSaid said) {
+    ControllerResponse response = said.answer().response();
+    PartitionState state =
+        response instanceof ControllerResponse.PartitionAltered altered ? altered.state() : null;
+    return run(new ReplicaInput.IsrAnswered(said.answer().requestId(), response.error(), state));
+  }
+
+  private Behavior<ReplicaMessage> onLogSaid(LogSaid said) {
+    if (said.notice() instanceof PartitionLog.Persisted persisted) {
+      log.persisted(persisted.state());
+      return run(new ReplicaInput.LogPersisted(persisted.state()));
+    }
+    if (said.notice() instanceof PartitionLog.Erased) {
+      getContext()
+          .getLog()
+          .debug("the replica of {} on broker {} is deleted", partition, node.self());
+      node.broker().tell(new ReplicaErased(partition));
+      return Behaviors.stopped();
+    }
+    PartitionLog.Recovered recovered = (PartitionLog.Recovered) said.notice();
+    node.broker().tell(new ReplicaRecovered(partition));
+    return run(new ReplicaInput.LogRecovered(recovered.state()));
+  }
+
+  private Behavior<ReplicaMessage> onWasRead(ReadAnswers.WasRead read) {
+    if (LogDamage.isIn(read.failure())) {
+      node.broker().tell(new DamageFound(partition, LogAccess.reasonOf(read.failure())));
+    }
+    reads.wasRead(read);
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onSent(ReadAnswers.Sent sent) {
+    return run(new ReplicaInput.RecordsSent(sent.bytes()));
+  }
+
+  private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
+    deadline.fired();
+    return run(new ReplicaInput.TimePassed());
+  }
+
+  private Behavior<ReplicaMessage> onRemove(Remove remove) {
+    if (!removed) {
+      removed = true;
+      run(new ReplicaInput.Removed());
+      log.erase();
+    }
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
+    Throwable cause = LogAccess.failureOf(terminated);
+    if (removed && !LogDamage.isIn(cause)) {
+      getContext()
+          .getLog()
+          .warn(
+              "cannot delete the replica of {} on broker {} ({}); retrying",
+              node.names().apply(partition),
+              node.self(),
+              partition);
+      return Behaviors.stopped();
+    }
+    run(new ReplicaInput.LogFailed());
+    int ledEpoch = core.leaderId() == node.self() ? core.leaderEpoch() : -1;
+    node.broker()
+        .tell(
+            new ReplicaFailed(
+                partition, ledEpoch, LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
+    return Behaviors.stopped();
+  }
+
+  private Behavior<ReplicaMessage> onStop(Stop stop) {
+    return Behaviors.stopped();
+  }
+
+  private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
+    node.running().leave(partition, getContext().getSelf());
+    core.close();
+    log.close();
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> run(ReplicaInput input) {
+    long now = deadline.now();
+    for (ReplicaEffect effect : core.on(input, now)) {
+      perform(effect);
+    }
+    deadline.schedule(core.nextDeadline(now), now);
+    wakeUps.advanced();
+    offsets.update(core);
+    return this;
+  }
+
+  private void perform(ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.Persist persist) {
+      log.persist(persist.event());
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      reads.answer(read);
+    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
+      reads.answer(find);
+    } else if (effect instanceof ReplicaEffect.Send send) {
+      send(send);
+    } else if (effect instanceof ReplicaEffect.ForgetPeer forget) {
+      peers.lost(forget.broker());
+    } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
+      node.broker()
+          .tell(
+              new BrokerMessage.AskController(
+                  propose.requestId(), propose.request(), controllerAnswers));
+    } else if (effect instanceof ReplicaEffect.Forward forward) {
+      node.broker()
+          .tell(
+              new AskCoordinator(forward.request(), pendingRequests.take(forward.token())::accept));
+    } else if (effect instanceof ReplicaEffect.Verify verify) {
+      ActorRef<ReplicaMessage> self = getContext().getSelf();
+      node.broker()
+          .tell(
+              new AskCoordinator(
+                  verify.request(),
+                  it ->
+                      self.tell(
+                          new ReplicaMessage.Reply(verify.requestId(), (ReplicaResponse) it))));
+    } else if (effect instanceof ReplicaEffect.CheckRetention) {
+      getContext().getSelf().tell(new CheckRetention());
+    } else if (effect instanceof ReplicaEffect.Report report) {
+      report(report);
+    } else if (effect instanceof ReplicaEffect.Answer answer) {
+      pendingRequests.answer(answer.token(), answer.response());
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private void report(ReplicaEffect.Report report) {
+    String message = "Replica of {} on broker {} in epoch {}: {}";
+    String name = node.names().apply(partition);
+    Object[] arguments = {name, node.self(), core.leaderEpoch(), report.message()};
+    if (report.warning()) {
+      getContext().getLog().warn(message, arguments);
+    } else {
+      // Logged at debug level, because a node can have thousands of replicas that often change
+      // their roles.
+      getContext().getLog().debug(message, arguments);
+    }
+  }
+
+  private void send(ReplicaEffect.Send send) {
+    if (send.request() instanceof FetchRequest) {
+      if (unansweredFetch >= 0 && unansweredLeader == send.to()) {
+        peers.lost(send.to());
+      }
+      unansweredFetch = send.requestId();
+      unansweredLeader = send.to();
+    }
+    peers.send(
+        send.to(),
+        new ReplicaMessage.Ask(send.requestId(), send.request(), getContext().getSelf().narrow()));
+    if (peers.isAnyoneWaiting()) {
+      timers.startSingleTimer(new LocatePeers(), LOCATE_AGAIN);
+    }
+  }
+}

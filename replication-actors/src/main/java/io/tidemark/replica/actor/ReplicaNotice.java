@@ -1,0 +1,36 @@
+package io.tidemark.replica.actor;
+
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.replica.PartitionView;
+import io.tidemark.wire.BrokerMessage;
+import java.util.function.Consumer;
+
+/** Messages from a replica to its own broker. */
+public sealed interface ReplicaNotice extends BrokerMessage.Local {
+  /**
+   * Tells the broker that this replica's log failed and the replica has stopped.
+   *
+   * @param ledEpoch the epoch in which it was the leader; −1 for none. It must not lead that epoch
+   *     again
+   * @param damaged whether the log has lost records
+   */
+  record ReplicaFailed(PartitionId partition, int ledEpoch, String reason, boolean damaged)
+      implements ReplicaNotice {}
+
+  /** Tells the broker that this replica runs, but some records in its log are unreadable. */
+  record DamageFound(PartitionId partition, String reason) implements ReplicaNotice {}
+
+  /** Tells the broker that this replica has started and recovered its log. */
+  record ReplicaRecovered(PartitionId partition) implements ReplicaNotice {}
+
+  /** Tells the broker that this replica and its data are deleted. */
+  record ReplicaErased(PartitionId partition) implements ReplicaNotice {}
+
+  /** Tells the broker that the metadata has arrived. */
+  record ViewTaken(PartitionId partition, PartitionView view) implements ReplicaNotice {}
+
+  /** Passes a request to the coordinators. Their thread delivers the answer. */
+  record AskCoordinator(Request<?> request, Consumer<Response> answer) implements ReplicaNotice {}
+}

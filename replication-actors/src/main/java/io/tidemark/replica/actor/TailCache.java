@@ -1,0 +1,141 @@
+package io.tidemark.replica.actor;
+
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Keeps the newest batches of one log in memory, so that followers and readers that keep up need no
+ * disk reads.
+ *
+ * <p>Invariant: it contains consecutive batches up to the log's durable end.
+ */
+public final class TailCache {
+
+  /** Maximum memory for all caches of a node, in bytes. */
+  public static final class Budget {
+    private final long maxBytes;
+    private final AtomicLong used = new AtomicLong();
+
+    public Budget(long maxBytes) {
+      this.maxBytes = maxBytes;
+    }
+
+    private boolean isExceeded() {
+      return used.get() > maxBytes;
+    }
+  }
+
+  /** Maximum memory for one log. */
+  private static final int MAX_BYTES = 4 << 20;
+
+  /**
+   * How long batches are kept. Readers that keep up have read them long before that. Keeping them
+   * longer causes pauses, because the garbage collector copies all live objects.
+   */
+  private static final long ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * An answer of at least this size is sent without copying. Batches that lie elsewhere in memory
+   * are not added to it.
+   */
+  private static final int ENOUGH_BYTES = 128 << 10;
+
+  private final Budget budget;
+
+  /** The batches by base offset; a log with small batches can have thousands. */
+  private final NavigableMap<Long, RecordBatch> batches = new TreeMap<>();
+
+  private long bytes;
+
+  /** Batches before this offset are older than {@code turned}, a time in nanoseconds. */
+  private long older;
+
+  private long turned;
+
+  public TailCache(Budget budget) {
+    this.budget = budget;
+  }
+
+  /**
+   * Adds batches that were appended to the log.
+   *
+   * @param now nanoseconds from any origin
+   */
+  public void append(List<RecordBatch> appended, long now) {
+    if (batches.isEmpty()) {
+      turn(now);
+    } else if (now - turned >= ENOUGH_NANOS) {
+      while (!batches.isEmpty() && batches.firstKey() < older) {
+        removeFirst();
+      }
+      turn(now);
+    }
+    for (RecordBatch batch : appended) {
+      batches.put(batch.baseOffset(), batch);
+      count(batch.sizeInBytes());
+    }
+    while (batches.size() > 1 && (bytes > MAX_BYTES || budget.isExceeded())) {
+      removeFirst();
+    }
+  }
+
+  private void turn(long now) {
+    older = batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
+    turned = now;
+  }
+
+  private void removeFirst() {
+    count(-batches.pollFirstEntry().getValue().sizeInBytes());
+  }
+
+  public void truncate(long endOffset) {
+    while (!batches.isEmpty() && batches.lastEntry().getValue().lastOffset() >= endOffset) {
+      count(-batches.pollLastEntry().getValue().sizeInBytes());
+    }
+  }
+
+  public void clear() {
+    count(-bytes);
+    batches.clear();
+  }
+
+  private void count(long change) {
+    bytes += change;
+    budget.used.addAndGet(change);
+  }
+
+  /**
+   * Returns batches of the range [{@code from}, {@code limit}), at most {@code maxBytes} but at
+   * least one batch. Returns null when {@code from} is before the cached batches.
+   */
+  public ByteBuffer read(long from, long limit, int maxBytes) {
+    Long first = batches.floorKey(from);
+    if (first == null) {
+      return null;
+    }
+    List<RecordBatch> found = new ArrayList<>();
+    RecordBatch last = null;
+    int size = 0;
+    for (RecordBatch batch : batches.tailMap(first, true).values()) {
+      if (batch.baseOffset() >= limit || (size > 0 && size + batch.sizeInBytes() > maxBytes)) {
+        break;
+      }
+      if (size >= ENOUGH_BYTES && !batch.isBehind(last)) {
+        break;
+      }
+      if (batch.nextOffset() > from) {
+        found.add(batch);
+        size += batch.sizeInBytes();
+        last = batch;
+      }
+    }
+    return RecordBatches.join(found);
+  }
+}

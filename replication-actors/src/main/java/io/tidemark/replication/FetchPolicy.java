@@ -1,0 +1,46 @@
+package io.tidemark.replication;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchRequest;
+import java.util.Map;
+
+/** Decides who may fetch from a leader, how fast, and at which replica. */
+public interface FetchPolicy {
+  /**
+   * Returns NONE if this follower may fetch here, or the error for its answer. In that case the
+   * fetch has no effect.
+   */
+  ErrorCode admit(FetchRequest request);
+
+  /** The limit for data that is sent to this follower (KIP-73); null for none. */
+  default TokenBucket replicationQuota(int replica) {
+    return null;
+  }
+
+  /**
+   * Returns whether the high watermark waits for a follower that is not in sync yet. If so, nothing
+   * else may delay the follower.
+   *
+   * @param endOffset the leader's durable log end offset
+   */
+  default boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long nowNanos) {
+    return false;
+  }
+
+  /**
+   * Returns whether the follower is known to have all committed records. Any other follower must
+   * prove with an epoch that its log is a part of the leader's, or start at the beginning of the
+   * leader's log.
+   */
+  default boolean isComplete(int replica) {
+    return true;
+  }
+
+  /** A replica that is closer to the reader and can serve it; −1 for none (KIP-392). */
+  default int preferredReadReplica(FetchRequest request, Map<Integer, FollowerProgress> followers) {
+    return -1;
+  }
+
+  /** Minimum interval between answers to this follower that contain only a newer high watermark. */
+  long highWatermarkIntervalNanos(FetchRequest request);
+}

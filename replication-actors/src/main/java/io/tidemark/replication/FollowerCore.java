@@ -1,0 +1,484 @@
+package io.tidemark.replication;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LeaderEpochs;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogEvent.BatchesAppended;
+import io.tidemark.log.LogEvent.LogRestarted;
+import io.tidemark.log.LogEvent.LogTruncated;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
+import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.replication.ReplicaEffect.Report;
+import io.tidemark.replication.ReplicaEffect.Send;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Follows one leader during one epoch. It fetches from its own log end, appends the records, and
+ * truncates records that the leader does not have.
+ *
+ * <p>Invariants: at most one request is outstanding, and only its answer counts. While the log is
+ * being written, the follower fetches only the records after the append in flight, and their answer
+ * waits for the disk. So an answer always fits the log for which it was requested.
+ */
+public final class FollowerCore {
+
+  /**
+   * The identities of follower and leader.
+   *
+   * @param brokerEpoch the follower's incarnation; −1 in a quorum
+   * @param directoryId the follower's directory in a quorum; null otherwise
+   */
+  public record Following(
+      PartitionId partition,
+      int self,
+      long brokerEpoch,
+      UUID directoryId,
+      int leader,
+      int leaderEpoch) {}
+
+  private enum Phase {
+    /** A fetch is outstanding. */
+    FETCHING,
+    /** The fetch offset was out of range, and the follower asks the leader about its log. */
+    ASKING,
+    /** The log is being written. */
+    WRITING,
+    /** Pausing after a failure, or waiting for permission to catch up. */
+    BACKING_OFF,
+    /** The leader has a newer epoch than this replica; waiting for new metadata. */
+    FENCED
+  }
+
+  /**
+   * How long a reader counts as present after its last fetch. Idle readers fetch again within half
+   * a second, busy ones less often.
+   */
+  private static final long READERS_STAY_NANOS = 5_000_000_000L;
+
+  private final Following who;
+  private final ReplicaSettings settings;
+  private final LogWriter writer;
+  private Phase phase = Phase.BACKING_OFF;
+  private long requestId;
+  private long readersStayUntil;
+  private long deadline;
+  private int waitMs;
+  private long highWatermark;
+  private long leaderHighWatermark;
+  private long leaderStart;
+  private long badBatches;
+
+  /** Null while this replica is in sync, because it is not throttled then. */
+  private CatchUp catchUp;
+
+  /** Whether the outstanding request is for the records after the append in flight. */
+  private boolean fetchingAhead;
+
+  /** The answer to that request, while the append is still in flight. */
+  private FetchResponse fetchedAhead;
+
+  private long aheadDeadline;
+
+  /**
+   * @param firstRequestId higher than all earlier request IDs of this replica
+   */
+  public FollowerCore(
+      Following who,
+      ReplicaSettings settings,
+      LogWriter writer,
+      long highWatermark,
+      long firstRequestId) {
+    this.who = who;
+    this.settings = settings;
+    this.writer = writer;
+    this.requestId = firstRequestId;
+    this.waitMs = settings.fetchMaxWaitMs();
+    this.highWatermark = highWatermark;
+    this.leaderHighWatermark = highWatermark;
+  }
+
+  /** A reader has fetched from this replica, and will probably do so again soon. */
+  public void readerAsked(long now) {
+    readersStayUntil = now + READERS_STAY_NANOS;
+  }
+
+  public void start(Step step) {
+    readersStayUntil = step.now();
+    fetch(step);
+  }
+
+  /** Sets whether this replica is in sync. An in-sync replica is not throttled. */
+  public void setInSync(boolean inSync, Throttle throttle, long now) {
+    if (!inSync && catchUp == null) {
+      catchUp = new CatchUp(throttle);
+    } else if (inSync && catchUp != null) {
+      end();
+      catchUp = null;
+      deadline = phase == Phase.BACKING_OFF ? now : deadline;
+    }
+  }
+
+  /** Stops following or pauses, so that other replicas can catch up. */
+  public void end() {
+    if (catchUp != null) {
+      catchUp.leave();
+    }
+  }
+
+  public Following following() {
+    return who;
+  }
+
+  public long highWatermark() {
+    return highWatermark;
+  }
+
+  /** All lower IDs are already used. */
+  public long nextRequestId() {
+    return requestId + 1;
+  }
+
+  /** Number of fetched batches that were rejected. */
+  public long badBatches() {
+    return badBatches;
+  }
+
+  public boolean isAnswerTo(long answeredId) {
+    return answeredId == requestId && (phase == Phase.FETCHING || phase == Phase.ASKING);
+  }
+
+  /**
+   * Returns whether the request is outstanding, including one for the records after the append in
+   * flight.
+   */
+  public boolean awaits(long answeredId) {
+    return isAnswerTo(answeredId) || (answeredId == requestId && fetchingAhead);
+  }
+
+  public void fetchAnswered(long answeredId, FetchResponse response, Step step) {
+    if (answeredId == requestId && phase == Phase.FETCHING) {
+      answered(response, step);
+    } else if (answeredId == requestId && phase == Phase.WRITING && fetchingAhead) {
+      fetchedAhead = response;
+    }
+  }
+
+  private void answered(FetchResponse response, Step step) {
+    switch (response.error()) {
+      case NONE -> {
+        if (response.logStartOffset() > response.highWatermark()) {
+          // No leader's log can start there, and following it would delete this log.
+          refuse("a log start offset above the high watermark", step);
+          return;
+        }
+        FetchResponse.Diverging diverging = response.diverging();
+        if (diverging != null) {
+          truncate(diverging.epoch(), diverging.endOffset(), response.logStartOffset(), step);
+        } else {
+          take(response, step);
+        }
+      }
+      case FENCED_LEADER_EPOCH -> fenced();
+      case OFFSET_OUT_OF_RANGE -> {
+        phase = Phase.ASKING;
+        requestId++;
+        deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+        int epoch = Math.max(0, writer.log().lastEpoch());
+        step.add(
+            new Send(
+                requestId,
+                who.leader(),
+                new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch)));
+      }
+      default -> backOff(step.now());
+    }
+  }
+
+  /** Appends the fetched batches. Other work can continue while the valid batches are written. */
+  private void take(FetchResponse response, Step step) {
+    leaderHighWatermark = response.highWatermark();
+    leaderStart = response.logStartOffset();
+    if (catchUp != null) {
+      catchUp.received(response.records().remaining(), step.now());
+    }
+    if (advanceStart(step)) {
+      return;
+    }
+    Truncation.Checked checked =
+        Truncation.check(writer.log(), response.records(), who.leaderEpoch());
+    if (checked.problem() != null) {
+      badBatches++;
+      step.add(
+          new Report(
+              true,
+              "rejected records from broker %d in epoch %d: %s"
+                  .formatted(who.leader(), who.leaderEpoch(), checked.problem())));
+    }
+    if (!checked.good().list().isEmpty()) {
+      waitMs = settings.fetchMaxWaitMs();
+      List<RecordBatch> batches = checked.good().list();
+      long end = batches.get(batches.size() - 1).nextOffset();
+      long committed = Math.max(writer.log().startOffset(), Math.min(leaderHighWatermark, end));
+      write(new BatchesAppended(checked.good(), committed), step);
+      if (checked.problem() == null && end < leaderHighWatermark) {
+        fetchAhead(step);
+      }
+    } else if (checked.problem() != null) {
+      backOff(step.now());
+    } else {
+      // A lagging replica gets no records only while the leader throttles it.
+      boolean isBehind = missing(writer.log()) > 0;
+      boolean news = fetchingAhead || isBehind || clamp(leaderHighWatermark) != highWatermark;
+      highWatermark = clamp(leaderHighWatermark);
+      waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
+      fetch(step);
+    }
+  }
+
+  /**
+   * Deletes records that the leader has already deleted. They may differ from the leader's old
+   * records, which can no longer be compared. The leader's next batches may also begin before this
+   * log's end.
+   */
+  private boolean advanceStart(Step step) {
+    long start = Math.min(leaderStart, writer.log().endOffset());
+    if (start <= writer.log().startOffset()) {
+      return false;
+    }
+    waitMs = settings.fetchMaxWaitMs();
+    write(Truncation.startAt(writer.log(), start, highWatermark, who.leaderEpoch()), step);
+    return true;
+  }
+
+  /**
+   * Truncates the log, and ignores the high watermark in the answer, because it refers to a
+   * different log.
+   *
+   * @param epoch the highest epoch that both logs may have in common
+   * @param endOffset end of that epoch in the leader's log
+   */
+  private void truncate(int epoch, long endOffset, long startOfLeader, Step step) {
+    LogState log = writer.log();
+    boolean endsBefore = endOffset < log.startOffset();
+    if (endsBefore || (endOffset <= startOfLeader && log.startOffset() < startOfLeader)) {
+      // The leader has none of this log's records, but has other records before this log's
+      // start.
+      restart(startOfLeader, step);
+      return;
+    }
+    leaderHighWatermark = highWatermark;
+    cut(Truncation.cutAt(log, highWatermark, epoch, endOffset), startOfLeader, step);
+  }
+
+  /**
+   * Only an unclean election removes committed markers. The follower then copies the whole log
+   * again, to learn which transactions are open.
+   */
+  private void cut(long end, long startOfLeader, Step step) {
+    reportCut(writer.log(), end, step);
+    if (end < writer.log().transactions().undoableFrom()) {
+      leaderHighWatermark = startOfLeader;
+      write(new LogRestarted(startOfLeader), step);
+    } else {
+      write(new LogTruncated(end), step);
+    }
+  }
+
+  private void reportCut(LogState log, long end, Step step) {
+    if (end == log.endOffset()) {
+      return;
+    }
+    long lost = Math.max(0, highWatermark - end);
+    step.add(
+        new Report(
+            lost > 0,
+            "truncating the log from offset %d to %d to follow broker %d in epoch %d%s"
+                .formatted(
+                    log.endOffset(),
+                    end,
+                    who.leader(),
+                    who.leaderEpoch(),
+                    lost > 0 ? ": " + lost + " records below the high watermark are lost" : "")));
+  }
+
+  public void offsetsForLeaderEpochAnswered(
+      long answeredId, OffsetsForLeaderEpochResponse response, Step step) {
+    if (answeredId != requestId || phase != Phase.ASKING) {
+      return;
+    }
+    LogState log = writer.log();
+    if (response.error() == ErrorCode.FENCED_LEADER_EPOCH) {
+      fenced();
+    } else if (response.error() != ErrorCode.NONE) {
+      backOff(step.now());
+    } else if (response.logStartOffset() > response.logEndOffset()) {
+      refuse("a log start offset above the log end offset", step);
+    } else if (response.logEndOffset() < log.startOffset()
+        || (log.epochs().isEmpty() && log.startOffset() != response.logStartOffset())) {
+      restart(response.logStartOffset(), step);
+    } else if (response.logEndOffset() < log.endOffset() && response.endOffset() >= 0) {
+      // The end of an epoch is always the end of a batch. The leader's log end may be inside a
+      // batch of this log.
+      truncate(response.epoch(), response.endOffset(), response.logStartOffset(), step);
+    } else if (response.logStartOffset() > log.endOffset()) {
+      restart(response.logStartOffset(), step);
+    } else if (response.endOffset() < 0 && !log.epochs().isEmpty()) {
+      // The leader never had this log's last epoch, so it has none of these records.
+      leaderHighWatermark = highWatermark;
+      List<LeaderEpochs.Entry> epochs = log.epochs().entries();
+      long end = Math.max(log.startOffset(), epochs.get(epochs.size() - 1).startOffset());
+      cut(end, response.logStartOffset(), step);
+    } else {
+      backOff(step.now());
+    }
+  }
+
+  private void refuse(String what, Step step) {
+    step.add(
+        new Report(
+            true,
+            "ignored an invalid answer from broker %d in epoch %d: %s; asking again"
+                .formatted(who.leader(), who.leaderEpoch(), what)));
+    backOff(step.now());
+  }
+
+  /** The two logs have no offset in common, so this log starts again at the leader's. */
+  private void restart(long offset, Step step) {
+    leaderHighWatermark = offset;
+    LogState log = writer.log();
+    step.add(
+        new Report(
+            true,
+            "restarting the log at offset %d to follow broker %d, which has none of the records in this log [%d, %d)"
+                .formatted(offset, who.leader(), log.startOffset(), log.endOffset())));
+    write(new LogRestarted(offset), step);
+  }
+
+  private void write(LogEvent event, Step step) {
+    phase = Phase.WRITING;
+    fetchingAhead = false;
+    deadline = Long.MAX_VALUE;
+    writer.write(event, step);
+  }
+
+  /** The append is durable. It counts from now on, and the next fetch acknowledges it. */
+  public void persisted(Step step) {
+    highWatermark = clamp(leaderHighWatermark);
+    if (phase != Phase.WRITING || writer.isBusy()) {
+      return;
+    }
+    if (!fetchingAhead) {
+      fetch(step);
+      return;
+    }
+    phase = Phase.FETCHING;
+    deadline = aheadDeadline;
+    FetchResponse response = fetchedAhead;
+    fetchedAhead = null;
+    if (response != null) {
+      answered(response, step);
+    }
+  }
+
+  /**
+   * Fetches the next records while the disk writes the last ones, so that network and disk work in
+   * parallel. Only a lagging replica does this. An in-sync replica must acknowledge with its next
+   * fetch that all its records are durable. Lagging replicas get an immediate answer, because the
+   * leader has the records already.
+   */
+  private void fetchAhead(Step step) {
+    LogState withInFlight = writer.withInFlight();
+    if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
+      fetchingAhead = true;
+      aheadDeadline = send(withInFlight, 0, step);
+    }
+  }
+
+  private long clamp(long hw) {
+    return Math.max(writer.log().startOffset(), Math.min(hw, writer.log().endOffset()));
+  }
+
+  /** Abandons a request without an answer, and ends pauses. */
+  public void timePassed(Step step) {
+    if (step.now() < deadline) {
+      return;
+    }
+    if (phase == Phase.FETCHING || phase == Phase.ASKING) {
+      waitMs = settings.fetchMaxWaitMs();
+      end();
+    }
+    fetch(step);
+  }
+
+  public long nextDeadline() {
+    return deadline;
+  }
+
+  private void fenced() {
+    end();
+    phase = Phase.FENCED;
+    deadline = Long.MAX_VALUE;
+  }
+
+  private void backOff(long now) {
+    end();
+    phase = Phase.BACKING_OFF;
+    deadline = now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS;
+  }
+
+  private void fetch(Step step) {
+    fetchingAhead = false;
+    long opensAt = mayFetchAt(writer.log(), step.now());
+    if (opensAt > step.now()) {
+      phase = Phase.BACKING_OFF;
+      deadline = opensAt;
+      return;
+    }
+    phase = Phase.FETCHING;
+    deadline = send(writer.log(), asksOnlyHowFar() ? 0 : waitMs, step);
+  }
+
+  private long mayFetchAt(LogState withInFlight, long now) {
+    return catchUp == null ? now : catchUp.opensAt(missing(withInFlight), now);
+  }
+
+  private boolean asksOnlyHowFar() {
+    return catchUp != null && catchUp.asksOnlyHowFar();
+  }
+
+  /** Number of committed records that the log lacks. */
+  private long missing(LogState withInFlight) {
+    return leaderHighWatermark - withInFlight.endOffset();
+  }
+
+  /** Returns the time at which the request counts as lost. */
+  private long send(LogState withInFlight, int maxWaitMs, Step step) {
+    requestId++;
+    step.add(
+        new Send(
+            requestId,
+            who.leader(),
+            new FetchRequest(
+                who.self(),
+                who.brokerEpoch(),
+                who.directoryId(),
+                maxWaitMs,
+                readersStayUntil - step.now() > 0 ? 0 : settings.fetchMinBytes(),
+                who.partition(),
+                who.leaderEpoch(),
+                withInFlight.endOffset(),
+                writer.log().endOffset(),
+                withInFlight.lastEpoch(),
+                writer.log().startOffset(),
+                asksOnlyHowFar() ? 0 : settings.fetchMaxBytes(),
+                highWatermark,
+                "")));
+    return step.now() + (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
+  }
+}

@@ -1,0 +1,96 @@
+package io.tidemark.replication;
+
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogEvent.BatchesAppended;
+import io.tidemark.log.LogState;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Serialises all writes to a replica's log. It writes one event at a time, and {@link #log()}
+ * changes only when an event is durable.
+ */
+public final class LogWriter {
+  private final Deque<LogEvent> queue = new ArrayDeque<>();
+  private LogState log;
+  private LogEvent inFlight;
+
+  /** The log's state including the append in flight; null until a leader needs it. */
+  private LogState ahead;
+
+  public LogWriter(LogState recovered) {
+    this.log = recovered;
+  }
+
+  /** The durable state. */
+  public LogState log() {
+    return log;
+  }
+
+  /**
+   * The log's state including the append in flight. Only followers may use it, because they can
+   * write the same records in parallel; the append can still fail.
+   */
+  public LogState withInFlight() {
+    if (ahead == null && inFlight instanceof BatchesAppended) {
+      ahead = log.apply(inFlight);
+    }
+    return ahead == null ? log : ahead;
+  }
+
+  /** The batches in flight, which begin at the durable end; for {@link #withInFlight()}. */
+  ByteBuffer inFlight(long from, int maxBytes) {
+    List<RecordBatch> found = new ArrayList<>();
+    int bytes = 0;
+    for (RecordBatch batch : ((BatchesAppended) inFlight).content().list()) {
+      if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
+        break;
+      }
+      if (batch.nextOffset() > from) {
+        found.add(batch);
+        bytes += batch.sizeInBytes();
+      }
+    }
+    return RecordBatches.join(found);
+  }
+
+  public boolean isBusy() {
+    return inFlight != null;
+  }
+
+  /** Writes the event after all earlier ones. */
+  public void write(LogEvent event, Step step) {
+    queue.add(event);
+    next(step);
+  }
+
+  /** Returns the event that is now durable, and starts the next one. */
+  public LogEvent persisted(LogState state, Step step) {
+    LogEvent written = inFlight;
+    if (written == null) {
+      throw new IllegalStateException("no event was being written");
+    }
+    log = state;
+    inFlight = null;
+    ahead = null;
+    next(step);
+    return written;
+  }
+
+  /** Drops the events that have not been started, because their role has ended. */
+  public void dropQueued() {
+    queue.clear();
+  }
+
+  private void next(Step step) {
+    if (inFlight == null && !queue.isEmpty()) {
+      inFlight = queue.poll();
+      step.add(new ReplicaEffect.Persist(inFlight));
+    }
+  }
+}

@@ -1,0 +1,99 @@
+package io.tidemark.replication;
+
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.AbortedRecords;
+import io.tidemark.protocol.ControllerRequest.AlterPartition;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.replica.ReplicaInput;
+import java.nio.ByteBuffer;
+
+/**
+ * An action that a replica's core requests; actions must be executed in order. The actor makes no
+ * decisions.
+ */
+public sealed interface ReplicaEffect {
+
+  /** Writes the event. The result is a later input. At most one write is outstanding. */
+  record Persist(LogEvent event) implements ReplicaEffect {}
+
+  /** Answers the request with this {@code token}; the same applies to the other answers. */
+  record Answer(long token, ReplicaResponse response) implements ReplicaEffect {}
+
+  /**
+   * Reads [{@code from}, {@code limit}) in the state {@code log}, adds the records to {@code head}
+   * and sends it. All offsets in {@code head} are determined before the records are read.
+   *
+   * @param throttled whether {@link ReplicaInput.RecordsSent} must report the number of bytes
+   */
+  record ReadAndAnswer(
+      long token,
+      FetchResponse head,
+      long from,
+      long limit,
+      int maxBytes,
+      LogState log,
+      boolean throttled,
+      boolean readsCommitted,
+      boolean zeroCopy)
+      implements ReplicaEffect {
+    /** Bounds the search for aborted transactions. */
+    private static final int REGION_OFFSETS = 50_000;
+
+    /**
+     * Batches below this offset may stay in their files. Naming aborted transactions needs them in
+     * memory.
+     */
+    public long regionLimit() {
+      long near = Math.min(limit, from + REGION_OFFSETS);
+      if (!zeroCopy
+          || readsCommitted && !log.transactions().aborted().overlapping(from, near).isEmpty()) {
+        return from;
+      }
+      return readsCommitted ? near : limit;
+    }
+
+    public FetchResponse answerWith(ByteBuffer records) {
+      return readsCommitted
+          ? AbortedRecords.name(head, records, log.transactions().aborted())
+          : head.withRecords(records);
+    }
+  }
+
+  /**
+   * Finds the first record below {@code limit} with this {@code timestamp} (ms since the epoch) or
+   * a later one. Answers with it, or with {@code notFound}.
+   */
+  record FindAndAnswer(
+      long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
+      implements ReplicaEffect {}
+
+  /**
+   * Sends a request to the replica on another broker.
+   *
+   * @param requestId returned with the answer; the same applies to all requests
+   */
+  record Send(long requestId, int to, ReplicaRequest<?> request) implements ReplicaEffect {}
+
+  /** The replica on that broker does not answer: find it again, because it may have moved. */
+  record ForgetPeer(int broker) implements ReplicaEffect {}
+
+  /** Asks the transaction coordinator. Its answer is a {@link ReplicaInput.Answered}. */
+  record Verify(long requestId, TransactionRequest.AddPartitions request)
+      implements ReplicaEffect {}
+
+  /** Passes a request to this partition's coordinator on the same broker, which answers it. */
+  record Forward(long token, ReplicaRequest<?> request) implements ReplicaEffect {}
+
+  record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
+
+  /** Send {@link ReplicaInput.CheckRetention} now, without waiting for the next interval. */
+  record CheckRetention() implements ReplicaEffect {}
+
+  /** A message for the log. */
+  record Report(boolean warning, String message) implements ReplicaEffect {}
+}

@@ -1,0 +1,35 @@
+package io.tidemark.replication;
+
+/**
+ * Limits the resources that out-of-sync replicas use on a node (KIP-73), so that enough remains for
+ * in-sync replicas and clients. All replicas of a node share one object.
+ *
+ * @param toFollowers limits data that the node's leaders send
+ * @param fromLeaders limits data that the node's followers receive
+ * @param turns limits how many followers that are far behind fetch at the same time
+ * @param nearTurns the same limit for followers that lack only a little
+ */
+public record Throttle(
+    TokenBucket toFollowers, TokenBucket fromLeaders, CatchUpTurns turns, CatchUpTurns nearTurns) {
+
+  /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
+  private static final int MAX_TURNS = 3;
+
+  /**
+   * A replica that catches up uses about one processor of its node, and its clients another one.
+   */
+  private static final int PROCESSORS_FOR_A_TURN = 2;
+
+  /**
+   * @param bytesPerSecond limit in each direction; 0 for none
+   * @param processors number of the node's processors
+   */
+  public static Throttle at(long bytesPerSecond, int processors) {
+    int turns = Math.max(1, Math.min(MAX_TURNS, processors / PROCESSORS_FOR_A_TURN));
+    return new Throttle(
+        new TokenBucket(bytesPerSecond),
+        new TokenBucket(bytesPerSecond),
+        new CatchUpTurns(turns),
+        new CatchUpTurns(MAX_TURNS));
+  }
+}

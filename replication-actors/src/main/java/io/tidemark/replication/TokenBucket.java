@@ -1,0 +1,53 @@
+package io.tidemark.replication;
+
+/**
+ * Limits the number of bytes per second. It allows a burst of one second's worth. Bytes are counted
+ * after they are sent, so the balance can be negative; everything then waits until it is positive
+ * again.
+ *
+ * <p>All replicas of a node share one object. Thread-safe; callers pass the time of a common
+ * monotonic clock.
+ */
+public final class TokenBucket {
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private final long bytesPerSecond;
+  private double tokens;
+  private long filledAt;
+  private boolean filled;
+
+  /**
+   * @param bytesPerSecond 0 for no limit
+   */
+  public TokenBucket(long bytesPerSecond) {
+    this.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Counts bytes that have been sent. */
+  public synchronized void take(long bytes, long now) {
+    if (bytesPerSecond > 0) {
+      fill(now);
+      tokens -= bytes;
+    }
+  }
+
+  /** When the next bytes may be sent: now or later. */
+  synchronized long opensAt(long now) {
+    if (bytesPerSecond == 0) {
+      return now;
+    }
+    fill(now);
+    return tokens > 0 ? now : now + 1 + (long) (-tokens / bytesPerSecond * NANOS_PER_SECOND);
+  }
+
+  /** Adds nothing if the clock goes back. */
+  private void fill(long now) {
+    double gained =
+        filled ? (now - filledAt) * (bytesPerSecond / NANOS_PER_SECOND) : bytesPerSecond;
+    if (gained > 0) {
+      tokens = Math.min(bytesPerSecond, tokens + gained);
+      filledAt = now;
+      filled = true;
+    }
+  }
+}

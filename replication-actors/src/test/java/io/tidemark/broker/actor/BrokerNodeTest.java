@@ -1,0 +1,209 @@
+package io.tidemark.broker.actor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.FishingOutcomes;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
+import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.AlterPartition;
+import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.actor.LocalReplicas;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
+import io.tidemark.security.Authorizer;
+import io.tidemark.security.RequestGate;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.ReplicaMessage.ControllerAsk;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A broker as an actor, between its replicas and a controller. */
+class BrokerNodeTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final UUID INCARNATION = new UUID(1, 1);
+  private static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 0);
+
+  private static final LogShelf EMPTY =
+      new LogShelf() {
+        @Override
+        public CompletionStage<Void> take(PartitionId partition) {
+          return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
+        public void delete(PartitionId partition) {}
+
+        @Override
+        public void onDamage(BiConsumer<PartitionId, String> listener) {}
+
+        @Override
+        public boolean isFull() {
+          return false;
+        }
+
+        @Override
+        public List<PartitionId> content() {
+          return List.of();
+        }
+      };
+
+  private final Queue<ReplicaMessage> toReplicas = new ConcurrentLinkedQueue<>();
+  private ActorTestKit kit;
+  private TestProbe<ReplicaMessage> controller;
+  private ActorRef<BrokerMessage> broker;
+
+  @BeforeEach
+  void registered() {
+    kit = ActorTestKit.create("broker", ConfigFactory.load());
+    controller = kit.createTestProbe();
+    RegisterBroker registration =
+        new RegisterBroker(
+            3,
+            INCARNATION,
+            new UUID(2, 2),
+            new UUID(9, 9),
+            "host:1",
+            0,
+            "",
+            1 << 20,
+            true,
+            List.of());
+    broker =
+        kit.spawn(
+            BrokerNode.create(
+                new BrokerNode.Setup(
+                    registration,
+                    (partition, message) -> toReplicas.add(message),
+                    new LocalReplicas(),
+                    List.of(),
+                    EMPTY,
+                    image -> {},
+                    moved -> {},
+                    1,
+                    GroupSettings.DEFAULT,
+                    (partition, broker, replyTo) -> {},
+                    new RequestGate(Authorizer.ALL, partition -> ""),
+                    refused -> {})));
+    broker.tell(new ControllerMoved(1, "host:1", controller.getRef()::tell));
+    ControllerAsk ask = asked(RegisterBroker.class);
+    ask.replyTo()
+        .tell(
+            new BrokerMessage.ControllerAnswered(
+                ask.requestId(), new ControllerResponse.BrokerRegistered(ErrorCode.NONE, 5)));
+    asked(ControllerRequest.Heartbeat.class);
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  /** The next such request at the controller; others are passed over. */
+  private ControllerAsk asked(Class<? extends ControllerRequest> kind) {
+    return (ControllerAsk)
+        controller
+            .fishForMessage(
+                PATIENCE,
+                message ->
+                    message instanceof ControllerAsk ask && kind.isInstance(ask.request())
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore())
+            .get(0);
+  }
+
+  @Test
+  void a_proposal_is_sent_once_since_its_leader_repeats_it_and_other_requests_are_repeated() {
+    TestProbe<BrokerMessage.ControllerAnswered> asker = kit.createTestProbe();
+    AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
+    broker.tell(new BrokerMessage.AskController(1, proposal, asker.getRef()));
+    broker.tell(
+        new BrokerMessage.AskController(2, new ControllerRequest.InitProducerId(), asker.getRef()));
+    asked(AlterPartition.class);
+    asked(ControllerRequest.InitProducerId.class);
+
+    ControllerAsk next =
+        (ControllerAsk)
+            controller
+                .fishForMessage(
+                    PATIENCE,
+                    message ->
+                        message instanceof ControllerAsk ask
+                                && (ask.request() instanceof AlterPartition
+                                    || ask.request() instanceof ControllerRequest.InitProducerId)
+                            ? FishingOutcomes.complete()
+                            : FishingOutcomes.continueAndIgnore())
+                .get(0);
+
+    assertEquals(new ControllerRequest.InitProducerId(), next.request());
+  }
+
+  @Test
+  void a_topic_is_told_from_metadata_that_knows_this_incarnation_not_from_what_the_disk_held() {
+    List<MetadataRecord> before =
+        List.of(
+            registration(new UUID(0, 8)),
+            new MetadataRecord.BrokerUnfenced(3, 0),
+            new MetadataRecord.TopicCreated("orders", PARTITION.topicId(), Map.of()),
+            new MetadataRecord.PartitionChanged(
+                PARTITION, new PartitionState(List.of(3), List.of(3), List.of(), 3, 1, 1, false)));
+    MetadataImage image = MetadataImage.EMPTY;
+    for (MetadataRecord record : before) {
+      image = image.apply(image.nextOffset(), record);
+    }
+    broker.tell(new ImageChanged(image));
+    assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, describe("orders").error());
+
+    MetadataImage current = image.apply(image.nextOffset(), registration(INCARNATION));
+    broker.tell(new ImageChanged(current));
+
+    assertEquals(Map.of(3, "host:1"), describe("orders").brokers());
+    assertEquals(List.of(), describe("orders").unfenced());
+  }
+
+  @Test
+  void a_replica_whose_log_failed_is_described_with_the_reason_and_not_started_to_be_found() {
+    broker.tell(new ReplicaFailed(PARTITION, 1, "a bit flipped", true));
+    TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
+    TestProbe<ReplicaMessage.Located> located = kit.createTestProbe();
+
+    broker.tell(new BrokerMessage.FindReplica(PARTITION, 3, located.getRef()));
+    broker.tell(new BrokerMessage.DescribeReplica(PARTITION, described.getRef()));
+
+    assertEquals("a bit flipped", described.receiveMessage(PATIENCE).failure());
+    assertEquals(List.of(), List.copyOf(toReplicas));
+  }
+
+  private static MetadataRecord registration(UUID incarnation) {
+    return new MetadataRecord.BrokerRegistered(
+        3, incarnation, new UUID(2, 2), "host:1", 0, "", 1 << 20);
+  }
+
+  private TopicDescribed describe(String topic) {
+    TestProbe<TopicDescribed> asker = kit.createTestProbe();
+    broker.tell(new BrokerMessage.DescribeTopic(topic, asker.getRef()));
+    return asker.receiveMessage(PATIENCE);
+  }
+}

@@ -1,0 +1,104 @@
+package io.tidemark.controller.actor;
+
+import akka.actor.DeadLetter;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.FishingOutcomes;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.typed.Cluster;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class QuorumTransportTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration EACH = Duration.ofMillis(2);
+
+  /** So many messages take longer than several times the transport's interval. */
+  private static final int MANY = 100;
+
+  private static final String REMOTE =
+      """
+      akka.actor.provider = cluster
+      akka.loglevel = WARNING
+      akka.log-dead-letters = off
+      akka.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
+      akka.remote.artery.advanced.compression.actor-refs.advertisement-interval = 100 ms
+      """;
+
+  private final ActorTestKit early = start();
+  private final ActorTestKit late = start();
+
+  private static ActorTestKit start() {
+    return ActorTestKit.create(
+        "mail", ConfigFactory.parseString(REMOTE).withFallback(ConfigFactory.load()));
+  }
+
+  @AfterEach
+  void stop() {
+    early.shutdownTestKit();
+    late.shutdownTestKit();
+  }
+
+  private static String addressOf(ActorSystem<?> system) {
+    return Cluster.get(system).selfMember().address().hostPort().replaceFirst(".*@", "");
+  }
+
+  /** The transport gives the refs that it sees often numbers, also that of an actor not there. */
+  @Test
+  void a_member_that_was_not_there_at_the_first_message_gets_all_the_later_ones() {
+    TestProbe<DeadLetter> lost = late.createDeadLetterProbe();
+    TestProbe<Integer> epochs = late.createTestProbe();
+    early.spawn(writer(addressOf(late.system())));
+    lost.receiveSeveralMessages(50, PATIENCE);
+
+    late.system().systemActorOf(member(epochs), "tidemark", Props.empty());
+
+    int first = epochs.receiveMessage(PATIENCE);
+    epochs.fishForMessage(
+        PATIENCE,
+        epoch ->
+            epoch < first + MANY
+                ? FishingOutcomes.continueAndIgnore()
+                : FishingOutcomes.complete());
+  }
+
+  /** Tells a new epoch, again and again. */
+  private static Behavior<ReplicaMessage> writer(String address) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> {
+                  QuorumTransport mail = new QuorumTransport(context, id -> address, () -> null);
+                  int[] epoch = {0};
+                  ReplicaMessage tick = new ControllerReplica.Resign();
+                  timers.startTimerWithFixedDelay(tick, EACH);
+                  return Behaviors.receiveMessage(
+                      message -> {
+                        mail.send(
+                            2, new ReplicaMessage.Begin(new BeginQuorumEpoch(++epoch[0], 1, null)));
+                        return Behaviors.same();
+                      });
+                }));
+  }
+
+  private static Behavior<Void> member(TestProbe<Integer> epochs) {
+    return Behaviors.setup(
+        context -> {
+          context.spawn(
+              Behaviors.<ReplicaMessage>receiveMessage(
+                  message -> {
+                    epochs.getRef().tell(((ReplicaMessage.Begin) message).message().epoch());
+                    return Behaviors.same();
+                  }),
+              "controller");
+          return Behaviors.empty();
+        });
+  }
+}

@@ -1,0 +1,380 @@
+package io.tidemark.coordinator.actor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.DeleteRecordsRequest;
+import io.tidemark.protocol.DeleteRecordsResponse;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.GroupRequest.FetchOffsets;
+import io.tidemark.protocol.GroupRequest.Heartbeat;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.Assigned;
+import io.tidemark.protocol.GroupResponse.OffsetsFetched;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.record.Compression;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The coordinators of a broker, over a replica that answers as the test says. */
+class GroupCoordinatorsTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final int SELF = 1;
+  private static final UUID GROUPS = new UUID(1, 1);
+  private static final UUID ORDERS = new UUID(2, 2);
+  private static final PartitionId ORDERS_0 = new PartitionId(ORDERS, 0);
+
+  /** A log of one partition; each answer to a write is an error while there are any left. */
+  private static final class Replica {
+    private final Deque<ErrorCode> errors = new ArrayDeque<>();
+    private final List<ByteBuffer> batches = new ArrayList<>();
+    private long start;
+    private int epoch = 1;
+    private long end;
+    private int refused;
+    private int fetches;
+    private boolean damaged;
+
+    synchronized void fails(ErrorCode... next) {
+      errors.addAll(List.of(next));
+    }
+
+    synchronized void leadsIn(int newEpoch) {
+      epoch = newEpoch;
+    }
+
+    synchronized int fetches() {
+      return fetches;
+    }
+
+    synchronized int refused() {
+      return refused;
+    }
+
+    synchronized ReplicaResponse answer(ReplicaRequest<?> request) {
+      CurrentLeader leader = new CurrentLeader(SELF, epoch);
+      if (request instanceof ProduceRequest produce) {
+        ErrorCode error = errors.isEmpty() ? ErrorCode.NONE : errors.poll();
+        if (produce.leaderEpoch() != epoch) {
+          error = ErrorCode.FENCED_LEADER_EPOCH;
+        }
+        long base = end;
+        if (error == ErrorCode.NONE || error == ErrorCode.REQUEST_TIMED_OUT) {
+          append(produce.batches());
+        }
+        refused += error == ErrorCode.NONE ? 0 : 1;
+        return new ProduceResponse(error, base, 0, leader, "");
+      } else if (request instanceof FetchRequest fetch) {
+        fetches++;
+        return read(fetch.fetchOffset());
+      } else if (request instanceof DeleteRecordsRequest) {
+        return new DeleteRecordsResponse(ErrorCode.NONE, start, leader);
+      }
+      return ListOffsetsResponse.of(start, leader);
+    }
+
+    synchronized void holds(ByteBuffer batch) {
+      append(batch);
+    }
+
+    synchronized void deletesItsFirstBatch() {
+      start = RecordBatch.at(batches.remove(0), 0).nextOffset();
+    }
+
+    /** Its disk has lost it. */
+    synchronized ByteBuffer losesItsFirstBatch() {
+      return batches.remove(0);
+    }
+
+    synchronized void findsItsFirstBatch(ByteBuffer lost) {
+      batches.add(0, lost);
+    }
+
+    /** Until it is not any more, its disk gives nothing back. */
+    synchronized void isDamaged(boolean now) {
+      damaged = now;
+    }
+
+    synchronized long end() {
+      return end;
+    }
+
+    /** As a leader stamps it. */
+    private void append(ByteBuffer batch) {
+      ByteBuffer stamped = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
+      stamped.putLong(0, end).putInt(12, epoch);
+      batches.add(stamped);
+      end = RecordBatch.at(stamped, 0).nextOffset();
+    }
+
+    /** One batch at a time. */
+    private FetchResponse read(long offset) {
+      if (damaged) {
+        return FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, SELF, epoch);
+      }
+      if (offset < start) {
+        return FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, SELF, epoch);
+      }
+      FetchResponse head = FetchResponse.of(end, start, SELF, epoch);
+      for (ByteBuffer batch : batches) {
+        if (RecordBatch.at(batch, 0).baseOffset() >= offset) {
+          return head.withRecords(batch.duplicate());
+        }
+      }
+      return head;
+    }
+  }
+
+  private final Replica replica = new Replica();
+  private final Replica second = new Replica();
+  private final AtomicInteger failures = new AtomicInteger();
+  private ActorTestKit kit;
+  private TestProbe<GroupAnswered> member;
+  private ActorRef<CoordinatorsActor.Command> coordinators;
+  private long requests;
+
+  @BeforeEach
+  void start() {
+    kit = ActorTestKit.create("groups", ConfigFactory.load());
+    member = kit.createTestProbe();
+
+    coordinators =
+        kit.spawn(
+            CoordinatorsActor.create(
+                new CoordinatorsActor.Setup(
+                    SELF,
+                    GroupSettings.DEFAULT,
+                    (request, answer) -> {
+                      if (failures.getAndDecrement() > 0) {
+                        throw new IllegalStateException("fails as the test says");
+                      }
+                      answer.accept(
+                          List.of(replica, second)
+                              .get(request.partition().partition())
+                              .answer(request));
+                    },
+                    null,
+                    null)));
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private void leads(int broker, int epoch) {
+    coordinators.tell(new CoordinatorsActor.ImageChanged(image(broker, epoch)));
+  }
+
+  private static MetadataImage image(int broker, int epoch) {
+    List<Integer> all = List.of(1, 2);
+    MetadataImage image = MetadataImage.EMPTY;
+    List<MetadataRecord> records =
+        List.of(
+            new TopicCreated(TopicName.GROUPS, GROUPS, Map.of()),
+            new PartitionChanged(
+                new PartitionId(GROUPS, 0),
+                new PartitionState(all, all, List.of(), broker, epoch, epoch, false)),
+            new TopicCreated("orders", ORDERS, Map.of()),
+            new PartitionChanged(
+                ORDERS_0, new PartitionState(all, all, List.of(), 1, 1, 1, false)));
+    for (MetadataRecord record : records) {
+      image = image.apply(image.nextOffset(), record);
+    }
+    return image;
+  }
+
+  private GroupResponse ask(GroupRequest request) {
+    long id = ++requests;
+    coordinators.tell(
+        new CoordinatorsActor.Asked(
+            request,
+            response -> member.getRef().tell(new GroupAnswered(id, (GroupResponse) response))));
+    GroupAnswered answer = member.receiveMessage(PATIENCE);
+    assertEquals(id, answer.requestId());
+    return answer.response();
+  }
+
+  /** As members do: again while that may help. */
+  private GroupResponse askUntilAnswered(GroupRequest request) {
+    return member.awaitAssert(
+        PATIENCE,
+        Duration.ofMillis(20),
+        () -> {
+          GroupResponse response = ask(request);
+          assertTrue(!response.error().isRetriable(), response::toString);
+          return response;
+        });
+  }
+
+  private static Heartbeat join(String id) {
+    return new Heartbeat("billing", id, Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000);
+  }
+
+  private Assigned joined(String id) {
+    return (Assigned) askUntilAnswered(join(id));
+  }
+
+  @Test
+  void a_member_joins_where_the_partition_is_led_and_is_sent_away_elsewhere() {
+    assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("a")).error());
+
+    leads(SELF, 1);
+    assertEquals(ORDERS_0, joined("a").partitions().get(0).partition());
+
+    leads(2, 2);
+    assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("a")).error());
+  }
+
+  @Test
+  void what_too_few_replicas_are_in_sync_for_is_written_when_they_are() {
+    replica.fails(ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    leads(SELF, 1);
+    joined("a");
+    replica.fails(ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.NOT_ENOUGH_REPLICAS);
+
+    Assigned second = (Assigned) ask(join("b"));
+
+    assertEquals(2, second.generation());
+    assertEquals(4, replica.refused());
+  }
+
+  @Test
+  void when_it_is_not_known_what_became_of_a_write_the_log_tells() {
+    leads(SELF, 1);
+    joined("a");
+    replica.fails(ErrorCode.REQUEST_TIMED_OUT);
+
+    assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("b")).error());
+
+    assertEquals(2, joined("b").generation(), "the write had been made");
+  }
+
+  @Test
+  void a_new_epoch_on_the_same_broker_reads_what_the_old_one_wrote() {
+    leads(SELF, 1);
+    Assigned joined = joined("a");
+    List<CommittedOffset> offsets = List.of(new CommittedOffset(ORDERS_0, 42, 1));
+    CommitOffsets commit = new CommitOffsets("billing", "a", 1, joined.version(), 1, offsets);
+    assertEquals(ErrorCode.NONE, ask(commit).error());
+
+    replica.leadsIn(3);
+    leads(SELF, 3);
+
+    OffsetsFetched fetched = (OffsetsFetched) askUntilAnswered(new FetchOffsets("billing"));
+    assertEquals(offsets, fetched.offsets());
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, ask(commit).error(), "from before the fail-over");
+  }
+
+  @Test
+  void coordinators_that_failed_begin_anew_by_themselves() {
+    failures.set(2);
+
+    leads(SELF, 1);
+
+    assertEquals(1, joined("a").generation());
+    assertTrue(failures.get() < 0, "it had failed twice");
+  }
+
+  @Test
+  void a_log_that_cannot_be_read_stops_the_groups_of_its_partition_alone_and_not_for_ever() {
+    RecordBatchBuilder garbage = new RecordBatchBuilder(Compression.NONE, 100);
+    garbage.append(0, null, ByteBuffer.wrap(new byte[] {99}), List.of());
+    replica.holds(garbage.build(0, -1));
+    MetadataImage one = image(SELF, 1);
+    PartitionState led = one.partition(new PartitionId(GROUPS, 0));
+    PartitionChanged another = new PartitionChanged(new PartitionId(GROUPS, 1), led);
+    coordinators.tell(new CoordinatorsActor.ImageChanged(one.apply(one.nextOffset(), another)));
+    member.awaitAssert(
+        PATIENCE,
+        () -> {
+          assertTrue(replica.fetches() > 0);
+          return null;
+        });
+
+    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("a")).error(), "in partition 1");
+    assertEquals(
+        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ask(joinOf("b")).error(), "in partition 0");
+
+    replica.deletesItsFirstBatch();
+
+    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("b")).error());
+  }
+
+  @Test
+  void a_log_with_a_gap_is_not_taken_for_a_shorter_one() {
+    leads(SELF, 1);
+    assertEquals(1, joined("a").generation());
+    ByteBuffer lost = replica.losesItsFirstBatch();
+    replica.leadsIn(2);
+
+    leads(SELF, 2);
+
+    int fetches = replica.fetches();
+    member.awaitAssert(
+        PATIENCE,
+        () -> {
+          assertTrue(replica.fetches() > fetches);
+          return null;
+        });
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ask(joinOf("a")).error());
+    replica.findsItsFirstBatch(lost);
+    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("a")).error());
+  }
+
+  @Test
+  void a_damaged_log_is_read_again_after_a_while_and_not_written_to_each_time() {
+    replica.isDamaged(true);
+    leads(SELF, 1);
+    member.awaitAssert(
+        PATIENCE,
+        () -> {
+          assertTrue(replica.fetches() > 1);
+          return null;
+        });
+
+    replica.isDamaged(false);
+
+    assertEquals(ErrorCode.NONE, askUntilAnswered(joinOf("a")).error());
+    assertEquals(2, replica.end(), "its start and the group");
+  }
+
+  private static Heartbeat joinOf(String group) {
+    return new Heartbeat(group, "m", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000);
+  }
+}

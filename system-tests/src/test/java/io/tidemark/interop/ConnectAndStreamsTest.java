@@ -1,0 +1,155 @@
+package io.tidemark.interop;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.cluster.FreePorts;
+import io.tidemark.common.GroupState;
+import io.tidemark.protocol.TopicName;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Two Connect workers copy a file through a topic, and Streams counts its words. */
+@Tag("long")
+class ConnectAndStreamsTest {
+
+  /** Both have the same hash code, and so the same coordinator. */
+  private static final String CONNECT = "group-Aa";
+
+  private static final String STREAMS = "group-BB";
+
+  private List<Integer> restPorts;
+  private final Set<String> written = new HashSet<>();
+  private TidemarkBrokers brokers;
+  private Path source;
+  private Path sink;
+
+  @BeforeEach
+  void start() throws Exception {
+    brokers = new TidemarkBrokers(Program.SMALL);
+    brokers.createTopic("lines", 3);
+    brokers.createTopic("counts", 1);
+    restPorts = FreePorts.find(2);
+    source = Program.file("");
+    sink = Program.file("");
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    brokers.close();
+  }
+
+  @Test
+  void both_survive_the_loss_of_their_coordinators_node() throws Exception {
+    try (Program one = worker(restPorts.get(0));
+        Program two = worker(restPorts.get(1));
+        Program streams =
+            KafkaTools.start(
+                "kafka/programs/WordCount.java lines counts application.id=%s bootstrap.servers=%s state.dir=%s num.stream.threads=2",
+                STREAMS, brokers.bootstrap(), Program.directory("state"))) {
+      awaitMembers(CONNECT, 2);
+      awaitMembers(STREAMS, 2);
+      addConnector("FileStreamSource", "topic", source);
+      addConnector("FileStreamSink", "topics", sink);
+      passLines();
+
+      brokers.killCoordinator(TopicName.GROUPS, CONNECT);
+      passLines();
+
+      one.stop();
+      awaitMembers(CONNECT, 1);
+      passLines();
+      awaitMembers(STREAMS, 2);
+      assertTrue(two.process().isAlive() && streams.process().isAlive());
+    }
+  }
+
+  private void awaitMembers(String group, int count) throws InterruptedException {
+    Await.until(
+        "members of " + group,
+        () -> brokers.group(group),
+        it -> it.members().size() == count && it.state() == GroupState.STABLE);
+  }
+
+  /** Both programs promise each record at least once. */
+  private void passLines() throws Exception {
+    List<String> lines =
+        Numbers.from(written.size() + 1, written.size() + 100).stream()
+            .map(it -> "tide " + it)
+            .toList();
+    written.addAll(lines);
+    Files.write(source, lines, StandardOpenOption.APPEND);
+    Await.until("the sink's file", () -> Set.copyOf(Files.readAllLines(sink)), written::equals);
+    Await.until(
+        "the counts",
+        this::counts,
+        it -> it.size() == written.size() + 1 && it.get("tide") >= written.size());
+  }
+
+  private Map<String, Integer> counts() throws Exception {
+    return brokers.read("counts", "-K =").stream()
+        .map(it -> it.split("="))
+        .collect(
+            Collectors.toMap(it -> it[0], it -> Integer.parseInt(it[1]), (older, newer) -> newer));
+  }
+
+  private Program worker(int restPort) throws Exception {
+    String settings =
+        """
+        bootstrap.servers=%s
+        group.id=%s
+        listeners=http://127.0.0.1:%d
+        key.converter=org.apache.kafka.connect.storage.StringConverter
+        value.converter=org.apache.kafka.connect.storage.StringConverter
+        config.storage.topic=connect-configs
+        offset.storage.topic=connect-offsets
+        offset.storage.partitions=3
+        status.storage.topic=connect-status
+        plugin.discovery=service_load
+        scheduled.rebalance.max.delay.ms=0
+        heartbeat.interval.ms=500
+        """
+            .formatted(brokers.bootstrap(), CONNECT, restPort);
+    // The connectors for files need one class that newer clients have moved.
+    return Program.java(
+        Program.SMALL,
+        KafkaTools.classPath() + ":target/clients/3.9.1/*",
+        Program.words(
+            "org.apache.kafka.connect.cli.ConnectDistributed %s", Program.file(settings)));
+  }
+
+  private void addConnector(String type, String topicSetting, Path file) throws Exception {
+    String settings =
+        new ObjectMapper()
+            .writeValueAsString(
+                Map.of("connector.class", type, topicSetting, "lines", "file", file.toString()));
+    HttpRequest request =
+        HttpRequest.newBuilder(
+                URI.create(
+                    "http://127.0.0.1:%d/connectors/%s/config".formatted(restPorts.get(0), type)))
+            .header("Content-Type", "application/json")
+            .timeout(Await.PATIENCE)
+            .PUT(HttpRequest.BodyPublishers.ofString(settings))
+            .build();
+    HttpClient http = HttpClient.newHttpClient();
+    Await.until(
+        type,
+        () -> http.send(request, HttpResponse.BodyHandlers.discarding()),
+        it -> it.statusCode() < 300);
+  }
+}

@@ -1,0 +1,31 @@
+package io.tidemark.interop;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cluster.FreePorts;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Needs the module's jar, in which Kafka's classes have other names: run it with {@code verify}.
+ */
+@Tag("long")
+class EmbeddedPortTest {
+  @Test
+  void an_application_keeps_its_own_older_kafka_client() throws Exception {
+    KafkaTools.classPath();
+    List<Integer> ports = FreePorts.find(2);
+    List<String> printed =
+        Program.java(
+                Program.SMALL,
+                "target/clients/connector/*:" + System.getProperty("java.class.path"),
+                Program.words(
+                    "kafka/programs/ConnectorApplication.java %d %d %s",
+                    ports.get(0), ports.get(1), Program.directory("embedded")))
+            .result();
+    assertTrue(
+        printed.stream().anyMatch(it -> it.matches("client 3\\S+ read \\[a, b, c]")),
+        printed::toString);
+  }
+}
