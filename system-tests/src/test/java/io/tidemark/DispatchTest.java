@@ -79,12 +79,12 @@ class DispatchTest {
   }
 
   private static Stream<String> missing(JavaClass origin, Class<?> sealed) {
-    Set<String> told =
+    Set<String> reported =
         origin.getInstanceofChecks().stream()
             .map(check -> check.getRawType().getName())
             .collect(toSet());
     Set<String> kinds = kindsOf(sealed).map(Class::getName).collect(toSet());
-    long known = kinds.stream().filter(told::contains).count();
+    long known = kinds.stream().filter(reported::contains).count();
     return known >= MANY && known < kinds.size()
         ? Stream.of(origin.getSimpleName() + " " + sealed.getSimpleName())
         : Stream.empty();

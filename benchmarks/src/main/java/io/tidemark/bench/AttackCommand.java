@@ -1,10 +1,10 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.bench.attack.Attacker;
-import io.tidemark.bench.attack.Loot;
-import io.tidemark.bench.attack.Victim;
+import io.tidemark.bench.attack.LeakCounter;
+import io.tidemark.bench.attack.TargetCluster;
 import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.client.Producer;
@@ -91,9 +91,9 @@ final class AttackCommand implements Callable<Integer> {
   }
 
   private Figures measure(BenchCluster bench) throws Exception {
-    TopicDescription before = bench.createTopic(Victim.FORBIDDEN, load.partitions());
-    Victim victim =
-        new Victim(
+    TopicDescription before = bench.createTopic(TargetCluster.FORBIDDEN, load.partitions());
+    TargetCluster victim =
+        new TargetCluster(
             bench.nodes(),
             bench.processes().system().address().protocol(),
             bench.security(),
@@ -101,17 +101,17 @@ final class AttackCommand implements Callable<Integer> {
             createSandbox(bench));
     List<String> earlierLines = logLines(bench);
     Tally tally = new Tally(load.partitions());
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     Writer writer =
         new Writer(
-            load.target(bench.client(), Victim.FORBIDDEN),
+            load.target(bench.client(), TargetCluster.FORBIDDEN),
             tally,
             room,
-            Pace.atRate(room, RECORDS_PER_SECOND, System.nanoTime()),
+            SendSchedule.atRate(room, RECORDS_PER_SECOND, System.nanoTime()),
             Writer.Key.NONE);
     Figures figures = new Figures();
     try (Attacker attacker = new Attacker(victim, seed)) {
-      bench.progress().say("flooding node " + before.controllerId() + " with seed " + seed);
+      bench.progress().report("flooding node " + before.controllerId() + " with seed " + seed);
       attacker.flood(before.controllerId(), hoarders);
       // A new client gets in, although the attacker has closed no connection.
       await(
@@ -119,13 +119,13 @@ final class AttackCommand implements Callable<Integer> {
                   bench.processes().system(),
                   List.of(bench.nodes().clientAddresses().get(before.controllerId() - 1)))
               .describeTopic(null));
-      bench.progress().say("attacking all nodes");
+      bench.progress().report("attacking all nodes");
       attack(bench, attacker, time.warmup());
       compare(bench, attacker, tally, figures);
-      addLoot(attacker, figures);
+      addLeakCounts(attacker, figures);
     }
     await(writer.stop());
-    Kept.of(bench, Victim.FORBIDDEN, tally).addTo(figures, load.acks(), tally);
+    RecordCountCheck.of(bench, TargetCluster.FORBIDDEN, tally).addTo(figures, load.acks(), tally);
     List<String> lines = logLines(bench);
     lines.removeAll(earlierLines);
     List<String> bad =
@@ -150,11 +150,12 @@ final class AttackCommand implements Callable<Integer> {
     String guest = bench.security().principalOf(ClusterSecurity.GUEST);
     List<Acl> rules =
         List.of(
-            Acl.allow(guest, Acl.Operation.READ, Acl.Resource.GROUP, Victim.SANDBOX),
-            Acl.allow(guest, Acl.Operation.READ, Acl.Resource.TOPIC, Victim.SANDBOX),
-            Acl.allow(guest, Acl.Operation.WRITE, Acl.Resource.TOPIC, Victim.SANDBOX));
+            Acl.allow(guest, Acl.Operation.READ, Acl.Resource.GROUP, TargetCluster.SANDBOX),
+            Acl.allow(guest, Acl.Operation.READ, Acl.Resource.TOPIC, TargetCluster.SANDBOX),
+            Acl.allow(guest, Acl.Operation.WRITE, Acl.Resource.TOPIC, TargetCluster.SANDBOX));
     await(bench.client().admin().acls().create(rules));
-    UUID id = bench.createTopic(Victim.SANDBOX, Victim.FILLED_PARTITION + 1).topicId();
+    UUID id =
+        bench.createTopic(TargetCluster.SANDBOX, TargetCluster.FILLED_PARTITION + 1).topicId();
     Producer<ByteBuffer, ByteBuffer> producer =
         Producer.create(
             ProducerSettings.create(
@@ -164,9 +165,12 @@ final class AttackCommand implements Callable<Integer> {
       await(
           producer.send(
               new ProducerRecord<>(
-                  Victim.SANDBOX, Victim.FILLED_PARTITION, null, ByteBuffer.allocate(bytes))));
+                  TargetCluster.SANDBOX,
+                  TargetCluster.FILLED_PARTITION,
+                  null,
+                  ByteBuffer.allocate(bytes))));
     }
-    await(bench.client().admin().describeGroup(Victim.SANDBOX));
+    await(bench.client().admin().describeGroup(TargetCluster.SANDBOX));
     return id;
   }
 
@@ -174,7 +178,7 @@ final class AttackCommand implements Callable<Integer> {
   private void attack(BenchCluster bench, Attacker attacker, int seconds) {
     long start = System.nanoTime();
     for (long i = 0; i < (long) seconds * moves; i++) {
-      LockSupport.parkNanos(Pace.intendedAt(start, moves, i) - System.nanoTime());
+      LockSupport.parkNanos(SendSchedule.intendedAt(start, moves, i) - System.nanoTime());
       attacker.move();
     }
     bench.processes().checkNodes();
@@ -200,15 +204,15 @@ final class AttackCommand implements Callable<Integer> {
         "movesPerSecond", "moves/s", (double) moves * time.seconds() * SECOND / attackNanos, 0);
   }
 
-  private static void addLoot(Attacker attacker, Figures figures) {
-    Loot loot = attacker.loot();
+  private static void addLeakCounts(Attacker attacker, Figures figures) {
+    LeakCounter leaks = attacker.leaks();
     figures
         .add("connections", "hostile connections", attacker.connections(), 0)
-        .add("answers", "hostile requests answered", loot.answers(), 0)
-        .add("allowedBatches", "allowed batches read", loot.ownBatches(), 0)
-        .add("stolenBatches", "forbidden batches read", loot.foreignBatches(), 0)
-        .faultIf(loot.foreignBatches() > 0, "the attacker has read forbidden records")
-        .faultIf(loot.admissions() > 0, loot.admissions() + " forged greetings were accepted");
+        .add("answers", "hostile requests answered", leaks.answers(), 0)
+        .add("allowedBatches", "allowed batches read", leaks.ownBatches(), 0)
+        .add("stolenBatches", "forbidden batches read", leaks.foreignBatches(), 0)
+        .faultIf(leaks.foreignBatches() > 0, "the attacker has read forbidden records")
+        .faultIf(leaks.admissions() > 0, leaks.admissions() + " forged greetings were accepted");
   }
 
   private static List<String> logLines(BenchCluster bench) throws IOException {

@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.bench.NodeCounters.Counts;
@@ -186,7 +186,7 @@ final class BenchCluster {
 
   /** What went wrong is in the nodes' logs, which go with their directories. */
   private void showLogs() {
-    OptionalInt ended = nodes.endedByItself();
+    OptionalInt ended = nodes.exitedNode();
     if (ended.isPresent()) {
       showLog(ended.getAsInt(), " ended by itself; the end of what it printed:");
     } else {
@@ -195,14 +195,14 @@ final class BenchCluster {
   }
 
   private void showLog(int id, String what) {
-    progress.say("node " + id + what);
+    progress.report("node " + id + what);
     try {
       List<String> lines = Files.readAllLines(nodes.logOf(id));
       lines
           .subList(Math.max(0, lines.size() - TAIL_LINES), lines.size())
-          .forEach(line -> progress.say("  " + line));
+          .forEach(line -> progress.report("  " + line));
     } catch (IOException e) {
-      progress.say("  its log cannot be read: " + e);
+      progress.report("  its log cannot be read: " + e);
     }
   }
 
@@ -227,7 +227,7 @@ final class BenchCluster {
     try {
       Directories.delete(dir);
     } catch (IOException e) {
-      progress.say("cannot remove " + dir + ": " + e);
+      progress.report("cannot remove " + dir + ": " + e);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.cli.local.Directories;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class CatchUpCommand implements Callable<Integer> {
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final double MAX_GIB = 1_000;
   private static final double MIN_GIB = 0.01;
-  private static final Duration PATIENCE = Duration.ofHours(1);
+  private static final Duration TIMEOUT = Duration.ofHours(1);
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
@@ -73,9 +73,9 @@ final class CatchUpCommand implements Callable<Integer> {
     int controller = new Leaderships(bench, TOPIC).arrange(it -> it).controllerId();
     int emptied = Leaderships.other(controller);
 
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     double rate = WRITTEN_MB_PER_SECOND * MB / load.size();
-    Writer writer = writer(bench, tally, room, Pace.atRate(room, rate, System.nanoTime()));
+    Writer writer = writer(bench, tally, room, SendSchedule.atRate(room, rate, System.nanoTime()));
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
     tally.takeLatencies();
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
@@ -90,7 +90,7 @@ final class CatchUpCommand implements Callable<Integer> {
     tally.takeLatencies();
     long had = awaitCopying(bench, emptied);
     long start = System.nanoTime();
-    bench.processes().awaitInSync("replicas in sync", TOPIC, PATIENCE);
+    bench.processes().awaitInSync("replicas in sync", TOPIC, TIMEOUT);
     double took = (System.nanoTime() - start) / 1e9;
     Histogram during = tally.takeLatencies();
     long copied = bench.countsOf(emptied, false).bytes() - had;
@@ -103,18 +103,18 @@ final class CatchUpCommand implements Callable<Integer> {
         .add("placedSeconds", "seconds before, until the first bytes", (start - back) / 1e9, 1);
     Window.addLatencies(figures, "before", " (before)", before);
     Window.addLatencies(figures, "during", " (during)", during);
-    Kept.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
+    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
     return figures;
   }
 
   /** Returns what it has written when it begins. */
   private static long awaitCopying(BenchCluster bench, int node) throws Exception {
-    long until = System.nanoTime() + PATIENCE.toNanos();
+    long until = System.nanoTime() + TIMEOUT.toNanos();
     long had = bench.countsOf(node, false).bytes();
     while (had < COPYING_BYTES) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
-            "node %d has copied nothing within %s".formatted(node, PATIENCE));
+            "node %d has copied nothing within %s".formatted(node, TIMEOUT));
       }
       bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
       had = bench.countsOf(node, false).bytes();
@@ -124,8 +124,8 @@ final class CatchUpCommand implements Callable<Integer> {
 
   private void fill(BenchCluster bench, Tally tally) throws Exception {
     long records = (long) (gib * GIB / load.size());
-    Room room = load.room(1);
-    Writer writer = writer(bench, tally, room, Pace.asRoomAllows(room));
+    InFlightLimit room = load.room(1);
+    Writer writer = writer(bench, tally, room, SendSchedule.closedLoop(room));
     while (tally.acknowledged() < records && tally.failed() == 0) {
       bench.progress().show("filling", tally.acknowledged(), records);
       bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50));
@@ -133,7 +133,8 @@ final class CatchUpCommand implements Callable<Integer> {
     await(writer.stop());
   }
 
-  private Writer writer(BenchCluster bench, Tally tally, Room room, Pace pace) throws Exception {
+  private Writer writer(BenchCluster bench, Tally tally, InFlightLimit room, SendSchedule pace)
+      throws Exception {
     return new Writer(load.target(bench.client(), TOPIC), tally, room, pace, Writer.Key.NONE);
   }
 }

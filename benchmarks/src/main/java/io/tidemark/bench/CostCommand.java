@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.client.Producer;
 import java.io.IOException;
@@ -94,7 +94,7 @@ final class CostCommand implements Callable<Integer> {
       int at = Math.max(0, pair);
       with.bench
           .progress()
-          .say(
+          .report(
               "%s: %.0f records/s with %s, %.0f without"
                   .formatted(
                       pair < 0 ? "warming up" : "pair " + (pair + 1),
@@ -146,15 +146,17 @@ final class CostCommand implements Callable<Integer> {
      */
     void turn(int pair) throws Exception {
       Tally tally = new Tally(load.partitions());
-      Room room =
-          commits && isEarly(pair) ? new Room(64L * load.size(), load.size()) : load.room(1);
+      InFlightLimit room =
+          commits && isEarly(pair)
+              ? new InFlightLimit(64L * load.size(), load.size())
+              : load.room(1);
       var settings = load.settings(bench.client()).withTransactionalId(commits ? "bench" : "");
       Writer writer =
           new Writer(
               new Writer.Target(Producer.create(settings), TOPIC, load.size(), commitNanos(pair)),
               tally,
               room,
-              Pace.asRoomAllows(room),
+              SendSchedule.closedLoop(room),
               Writer.Key.NONE);
       bench.pauseUntil(System.nanoTime() + RAMP_NANOS);
       tally.takeLatencies();

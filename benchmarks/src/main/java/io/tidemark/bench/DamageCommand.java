@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import akka.Done;
 import akka.stream.javadsl.Sink;
@@ -33,7 +33,7 @@ final class DamageCommand implements Callable<Integer> {
   private static final String TOPIC = "damage";
   private static final int MAX_RATE = 100_000;
   private static final int MAX_SECONDS = 24 * 3600;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   @Mixin private ClusterOptions cluster;
@@ -84,13 +84,13 @@ final class DamageCommand implements Callable<Integer> {
     TopicDescription topic = bench.createTopic(TOPIC, load.partitions());
     NumberedTally tally = new NumberedTally(load.partitions(), System.nanoTime());
     List<CompletionStage<Done>> readers = readAlong(bench);
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             tally,
             room,
-            Pace.atRate(room, rate, System.nanoTime()),
+            SendSchedule.atRate(room, rate, System.nanoTime()),
             Writer.Key.NUMBER);
     double[] repairs = damage(bench, topic);
     await(writer.stop());
@@ -137,15 +137,15 @@ final class DamageCommand implements Callable<Integer> {
     long damagedAt = System.nanoTime();
     FlippedBit damage =
         FlippedBit.in(bench.nodes().dataOf(node), topic.topicId().toString(), random);
-    bench.progress().say("damaged " + damage.file() + " at position " + damage.position());
+    bench.progress().report("damaged " + damage.file() + " at position " + damage.position());
     for (int partition = 0; partition < load.partitions(); partition++) {
       readFromStart(bench, partition);
     }
     while (!damage.isRepaired(bench.nodes().dataOf(node))) {
-      if (System.nanoTime() - damagedAt > PATIENCE_NANOS) {
+      if (System.nanoTime() - damagedAt > TIMEOUT_NANOS) {
         throw new IllegalStateException(
             "node %d has not repaired %s within %d s"
-                .formatted(node, damage.file(), TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS)));
+                .formatted(node, damage.file(), TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
       bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
     }

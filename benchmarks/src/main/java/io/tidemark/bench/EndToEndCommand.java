@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import akka.Done;
 import akka.actor.typed.ActorSystem;
@@ -79,13 +79,15 @@ final class EndToEndCommand implements Callable<Integer> {
             : bench.client();
     List<CompletionStage<Done>> streams = readAlong(client, system, read);
     Tally written = new Tally(load.partitions());
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     Writer writer =
         new Writer(
             load.target(client, TOPIC),
             written,
             room,
-            rate == 0 ? Pace.asRoomAllows(room) : Pace.atRate(room, rate, System.nanoTime()),
+            rate == 0
+                ? SendSchedule.closedLoop(room)
+                : SendSchedule.atRate(room, rate, System.nanoTime()),
             Writer.Key.TIME);
     Window window = Window.measure(bench, read, time.warmup(), time.seconds());
     await(writer.stop());
@@ -101,7 +103,7 @@ final class EndToEndCommand implements Callable<Integer> {
         .faultIf(
             streams.stream().anyMatch(it -> it.toCompletableFuture().isCompletedExceptionally()),
             "a reader's stream has failed");
-    Kept.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
+    RecordCountCheck.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
     return figures;
   }
 

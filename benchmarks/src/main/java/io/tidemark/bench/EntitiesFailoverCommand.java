@@ -32,7 +32,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
   private static final int MAX_ACCOUNTS = 10_000;
   private static final int MAX_RATE = 20_000;
   private static final int MAX_MINUTES = 10_000;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(300);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(300);
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long FAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final double MILLI = 1e6;
@@ -151,12 +151,12 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     Figures figures = measureOne(bench);
     if (by.equals("both")) {
       bench.nodes().killAll();
-      bench.progress().say("the same with Akka's split-brain resolver and its defaults");
+      bench.progress().report("the same with Akka's split-brain resolver and its defaults");
       Figures akka =
           BenchCluster.run(
               cluster, (nodes, id) -> settings("akka"), bench.progress(), this::measureOne);
       double most = akka.byName().get(MOST).value();
-      akka.faults().forEach(it -> bench.progress().say("with Akka's defaults: " + it));
+      akka.faults().forEach(it -> bench.progress().report("with Akka's defaults: " + it));
       figures
           .add("akkaBackMaxMs", "with Akka's defaults, max, ms", most, 0)
           .add("ratio", "so many times as long", most / figures.byName().get(MOST).value(), 1);
@@ -183,7 +183,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
         bench.pauseUntil(nextAt);
         bench
             .progress()
-            .say(
+            .report(
                 "so far: %d deposits, %d wrong writes, overlap %d (%d sent earlier)"
                     .formatted(
                         load.deposits(),
@@ -196,7 +196,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     long lost = load.stop(store) + store.wrong();
     long overlap = load.overlaps() + store.overlaps();
     if (lost == 0) {
-      bench.progress().say("all %,d balances are right".formatted(accounts));
+      bench.progress().report("all %,d balances are right".formatted(accounts));
     }
     double[] sorted = back.stream().mapToDouble(Double::doubleValue).sorted().toArray();
     return new Figures()
@@ -235,7 +235,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     // On a busy machine, the node may have lost its session and its accounts meanwhile.
     await(bench, "accounts on node " + failing, () -> mark(load, address));
     long failedAt = System.nanoTime();
-    next.strike(bench, load, failing);
+    next.injectFault(bench, load, failing);
     await(
         bench,
         "accounts of node " + failing + " on other nodes",
@@ -245,7 +245,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     Arrays.stream(times).forEach(back::add);
     bench
         .progress()
-        .say(
+        .report(
             "%s of node %d%s: %d accounts back after %.0f ms (p50), %.0f ms (max)"
                 .formatted(
                     next.name().toLowerCase(Locale.ROOT),
@@ -266,11 +266,11 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
 
   private static void await(BenchCluster bench, String what, BooleanSupplier condition)
       throws Exception {
-    long until = System.nanoTime() + PATIENCE_NANOS;
+    long until = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
-            "%s: not within %d s".formatted(what, TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS)));
+            "%s: not within %d s".formatted(what, TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
       bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(20));
     }

@@ -11,7 +11,7 @@ enum EntityFault {
   /** The process is killed. */
   KILL {
     @Override
-    void strike(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
+    void injectFault(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
       bench.nodes().kill(node);
     }
 
@@ -24,7 +24,7 @@ enum EntityFault {
   /** The node stops in order, as in a rolling restart. */
   STOP {
     @Override
-    void strike(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
+    void injectFault(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
       bench.nodes().stop(node);
     }
 
@@ -37,7 +37,7 @@ enum EntityFault {
   /** The node and the others do not hear each other; this process and the store hear all. */
   CUT {
     @Override
-    void strike(BenchCluster bench, AccountLoad load, int node) {
+    void injectFault(BenchCluster bench, AccountLoad load, int node) {
       network(bench, load, node, true);
     }
 
@@ -52,7 +52,7 @@ enum EntityFault {
     private static final long NANOS = 10_000_000_000L;
 
     @Override
-    void strike(BenchCluster bench, AccountLoad load, int node) throws Exception {
+    void injectFault(BenchCluster bench, AccountLoad load, int node) throws Exception {
       signal(bench, node, "STOP");
       struckAt = System.nanoTime();
     }
@@ -67,7 +67,7 @@ enum EntityFault {
   /** One node fails at a time. */
   long struckAt;
 
-  abstract void strike(BenchCluster bench, AccountLoad load, int node) throws Exception;
+  abstract void injectFault(BenchCluster bench, AccountLoad load, int node) throws Exception;
 
   /** The node can come back. */
   abstract void end(BenchCluster bench, AccountLoad load, int node) throws Exception;

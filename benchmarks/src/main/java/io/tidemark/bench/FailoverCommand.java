@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.client.TopicDescription;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ final class FailoverCommand implements Callable<Integer> {
   private static final int MAX_DOWN = 600;
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long RESUMED_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final double MILLI = 1e6;
 
   /** The node that dies. */
@@ -119,24 +119,24 @@ final class FailoverCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     NumberedTally tally = new NumberedTally(load.partitions(), System.nanoTime());
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             tally,
             room,
-            Pace.atRate(room, rate, System.nanoTime()),
+            SendSchedule.atRate(room, rate, System.nanoTime()),
             Writer.Key.NUMBER);
-    bench.progress().say("warming up for " + warmup + " s");
+    bench.progress().report("warming up for " + warmup + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
     List<Kill> all = new ArrayList<>();
     for (int i = 1; i <= kills; i++) {
       Kill kill = killOnce(bench, tally);
-      bench.progress().say("kill " + i + ": " + kill.text());
+      bench.progress().report("kill " + i + ": " + kill.text());
       all.add(kill);
     }
     await(writer.stop());
-    Kept kept = tally.readBack(bench, TOPIC);
+    RecordCountCheck kept = tally.readBack(bench, TOPIC);
     Figures figures = new Figures();
     add(figures, "gap", "gap after the kill", all, Kill::gapMs);
     add(figures, "returnGap", "gap at the return", all, Kill::returnGapMs);
@@ -169,10 +169,10 @@ final class FailoverCommand implements Callable<Integer> {
     bench.nodes().kill(dying);
     bench.pauseUntil(killedAt + TimeUnit.SECONDS.toNanos(down));
     while (tally.gaps().open(System.nanoTime()) > RESUMED_NANOS) {
-      if (System.nanoTime() - killedAt > PATIENCE_NANOS) {
+      if (System.nanoTime() - killedAt > TIMEOUT_NANOS) {
         throw new IllegalStateException(
             "nothing was acknowledged for %d s after node %d was killed"
-                .formatted(TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS), dying));
+                .formatted(TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS), dying));
       }
       bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50));
     }

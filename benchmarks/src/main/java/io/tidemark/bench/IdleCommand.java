@@ -45,12 +45,12 @@ final class IdleCommand implements Callable<Integer> {
 
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, partitions);
-    bench.progress().say("settling for " + time.warmup() + " s");
+    bench.progress().report("settling for " + time.warmup() + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
-    bench.progress().say("measuring for " + time.seconds() + " s");
-    Usage before = Usage.of(bench);
+    bench.progress().report("measuring for " + time.seconds() + " s");
+    ResourceUsage before = ResourceUsage.of(bench);
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
-    Used used = Usage.of(bench).since(before);
+    ResourceUsageDelta used = ResourceUsage.of(bench).since(before);
     Figures figures = new Figures();
     for (int id : BenchCluster.IDS) {
       double minutes = time.seconds() / MINUTE;

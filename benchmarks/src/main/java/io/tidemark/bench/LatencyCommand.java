@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,13 +51,13 @@ final class LatencyCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     Tally tally = new Tally(load.partitions());
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             tally,
             room,
-            Pace.atRate(room, rate, System.nanoTime()),
+            SendSchedule.atRate(room, rate, System.nanoTime()),
             Writer.Key.NONE);
     Window window = Window.measure(bench, tally, time.warmup(), time.seconds());
     await(writer.stop());
@@ -65,7 +65,7 @@ final class LatencyCommand implements Callable<Integer> {
     window.addLatencies(figures);
     window.addThroughput(figures, load.size());
     window.used().addTo(figures, window.records());
-    Kept.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
+    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
     return figures;
   }
 }

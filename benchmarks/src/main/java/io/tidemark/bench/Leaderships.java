@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.client.TopicDescription;
 import java.util.ArrayList;
@@ -40,11 +40,12 @@ final class Leaderships {
               .processes()
               .awaitTopic("controller known", topic, it -> it.controllerId() > 0)
               .controllerId();
-      int wanted = leader.applyAsInt(controller);
+      int targetLeader = leader.applyAsInt(controller);
       TopicDescription now = await(cluster.client().describeTopic(topic));
       for (int partition = 0; partition < now.partitions().size(); partition++) {
-        if (now.partitions().get(partition).replicas().get(0) != wanted) {
-          await(cluster.client().admin().reassignPartition(topic, partition, replicas(wanted)));
+        if (now.partitions().get(partition).replicas().get(0) != targetLeader) {
+          await(
+              cluster.client().admin().reassignPartition(topic, partition, replicas(targetLeader)));
         }
       }
       TopicDescription then =
@@ -58,7 +59,7 @@ final class Leaderships {
                           || it.partitions().stream()
                               .allMatch(
                                   partition ->
-                                      partition.leader() == wanted
+                                      partition.leader() == targetLeader
                                           && partition.isr().size() == BenchCluster.NODES));
       if (then.controllerId() == controller) {
         return then;

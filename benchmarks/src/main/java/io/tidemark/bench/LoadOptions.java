@@ -114,7 +114,7 @@ final class LoadOptions {
   }
 
   /** Room for one of so many writers. */
-  Room room(int writers) {
-    return new Room(MEMORY / writers, size);
+  InFlightLimit room(int writers) {
+    return new InFlightLimit(MEMORY / writers, size);
   }
 }

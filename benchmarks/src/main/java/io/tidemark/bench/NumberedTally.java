@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.client.PartitionReader;
 import io.tidemark.record.Record;
@@ -11,11 +11,11 @@ import java.util.BitSet;
 /** Remembers which records were acknowledged, by number, and when there were gaps. */
 final class NumberedTally extends Tally {
   private final BitSet numbers = new BitSet();
-  private final Gaps gaps;
+  private final AckGaps gaps;
 
   NumberedTally(int partitions, long now) {
     super(partitions);
-    this.gaps = new Gaps(partitions, now);
+    this.gaps = new AckGaps(partitions, now);
   }
 
   @Override
@@ -27,12 +27,12 @@ final class NumberedTally extends Tally {
     }
   }
 
-  Gaps gaps() {
+  AckGaps gaps() {
     return gaps;
   }
 
   /** Reads everything: each acknowledged record must be there, once. */
-  Kept readBack(BenchCluster cluster, String topic) throws Exception {
+  RecordCountCheck readBack(BenchCluster cluster, String topic) throws Exception {
     BitSet seen = new BitSet();
     long duplicates = 0;
     for (int partition = 0; partition < partitions(); partition++) {
@@ -51,7 +51,7 @@ final class NumberedTally extends Tally {
       }
       reader.close();
     }
-    return new Kept(missing(seen), duplicates);
+    return new RecordCountCheck(missing(seen), duplicates);
   }
 
   /** Returns 1 for a record that was there before. */

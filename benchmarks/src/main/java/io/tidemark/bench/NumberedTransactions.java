@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.PartitionReader;
@@ -111,7 +111,7 @@ final class NumberedTransactions {
       duplicates += read.size() - distinct.size();
       uncommitted += distinct.stream().filter(number -> !committed.get(number)).count();
     }
-    new Kept(lost, duplicates).addTo(figures, Acks.ALL, commits);
+    new RecordCountCheck(lost, duplicates).addTo(figures, Acks.ALL, commits);
     figures
         .add("aborted", "aborted on purpose", aborted.cardinality(), 0)
         .add("uncommittedSeen", "uncommitted records seen", uncommitted, 0)

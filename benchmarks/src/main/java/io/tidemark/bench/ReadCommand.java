@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.common.PartitionState;
 import java.io.BufferedReader;
@@ -96,7 +96,7 @@ final class ReadCommand implements Callable<Integer> {
       restartNodes(bench);
     }
     Figures figures = turns ? readInTurns(bench, written) : read(bench, written, source);
-    Kept.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
+    RecordCountCheck.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
     return figures;
   }
 
@@ -139,11 +139,11 @@ final class ReadCommand implements Callable<Integer> {
 
   private Figures read(BenchCluster bench, Tally written, String name) throws Exception {
     Tally read = new Tally(load.partitions());
-    Rereader reader =
-        new Rereader(
+    BacklogReader reader =
+        new BacklogReader(
             bench.client(),
             bench.processes().system(),
-            new Rereader.Backlog(TOPIC, load.partitions(), written.acknowledged()),
+            new BacklogReader.Backlog(TOPIC, load.partitions(), written.acknowledged()),
             name.equals("committable"),
             read);
     Window window = Window.measure(bench, read, time.warmup(), time.seconds());
@@ -156,13 +156,13 @@ final class ReadCommand implements Callable<Integer> {
 
   private Tally write(BenchCluster bench) throws Exception {
     Tally written = new Tally(load.partitions());
-    Room room = load.room(1);
+    InFlightLimit room = load.room(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             written,
             room,
-            Pace.asRoomAllows(room),
+            SendSchedule.closedLoop(room),
             Writer.Key.NONE);
     while (written.acknowledged() < records() && written.failed() == 0) {
       bench.progress().show("backlog", (int) (100 * written.acknowledged() / records()), 100);

@@ -36,7 +36,7 @@ final class Runs {
     List<Figures> all = new ArrayList<>();
     for (int i = 1; i <= options.runs(); i++) {
       if (options.runs() > 1) {
-        progress.say("run " + i + " of " + options.runs());
+        progress.report("run " + i + " of " + options.runs());
       }
       all.add(BenchCluster.run(options, settings, progress, benchmark));
       progress.end();

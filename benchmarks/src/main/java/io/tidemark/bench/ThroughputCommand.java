@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.client.Producer;
 import io.tidemark.common.Acks;
@@ -66,14 +66,14 @@ final class ThroughputCommand implements Callable<Integer> {
     for (int i = 0; i < producers; i++) {
       var settings =
           load.settings(bench.client()).withTransactionalId(commitMs == 0 ? "" : "bench-" + i);
-      Room room = load.room(producers);
+      InFlightLimit room = load.room(producers);
       writers.add(
           new Writer(
               new Writer.Target(
                   Producer.create(settings), TOPIC, load.size(), commitMs * 1_000_000L),
               tally,
               room,
-              Pace.asRoomAllows(room),
+              SendSchedule.closedLoop(room),
               Writer.Key.NONE));
     }
     Window window = Window.measure(bench, tally, time.warmup(), time.seconds());
@@ -84,7 +84,7 @@ final class ThroughputCommand implements Callable<Integer> {
     window.addThroughput(figures, load.size());
     window.addLatencies(figures);
     window.used().addTo(figures, window.records());
-    Kept.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
+    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
     return figures;
   }
 }

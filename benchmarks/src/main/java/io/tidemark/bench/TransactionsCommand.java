@@ -64,7 +64,7 @@ final class TransactionsCommand implements Callable<Integer> {
           kill % 2 == 0
               ? leader(bench, TopicName.TRANSACTIONS, ID.hashCode())
               : leader(bench, TOPIC, kill);
-      bench.progress().say("killing node " + victim);
+      bench.progress().report("killing node " + victim);
       bench.nodes().kill(victim);
       long before = commits.acknowledged();
       bench

@@ -14,22 +14,27 @@ import org.HdrHistogram.Histogram;
  * @param perSecond how many a second, for each second of it
  * @param latencies of these records, in nanoseconds
  */
-record Window(double seconds, long records, double[] perSecond, Histogram latencies, Used used) {
+record Window(
+    double seconds,
+    long records,
+    double[] perSecond,
+    Histogram latencies,
+    ResourceUsageDelta used) {
   private static final double MB = 1e6;
   private static final double MILLI = 1e6;
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** The time begins with the first record acknowledged: connecting is no part of it. */
   static Window measure(BenchCluster cluster, Tally tally, int warmup, int seconds)
       throws Exception {
     awaitFirst(cluster, tally);
     if (warmup > 0) {
-      cluster.progress().say("warming up for " + warmup + " s");
+      cluster.progress().report("warming up for " + warmup + " s");
       cluster.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
     }
-    cluster.progress().say("measuring for " + seconds + " s");
-    Usage before = Usage.of(cluster);
+    cluster.progress().report("measuring for " + seconds + " s");
+    ResourceUsage before = ResourceUsage.of(cluster);
     tally.takeLatencies();
     long first = tally.acknowledged();
     long start = System.nanoTime();
@@ -45,7 +50,7 @@ record Window(double seconds, long records, double[] perSecond, Histogram latenc
       lastAt = now;
     }
     Histogram latencies = tally.takeLatencies();
-    Used used = Usage.of(cluster).since(before);
+    ResourceUsageDelta used = ResourceUsage.of(cluster).since(before);
     return new Window(
         (lastAt - start) / 1e9,
         last - first,
@@ -55,12 +60,12 @@ record Window(double seconds, long records, double[] perSecond, Histogram latenc
   }
 
   private static void awaitFirst(BenchCluster cluster, Tally tally) throws InterruptedException {
-    long until = System.nanoTime() + PATIENCE_NANOS;
+    long until = System.nanoTime() + TIMEOUT_NANOS;
     while (tally.acknowledged() == 0 && tally.failed() == 0) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
             "nothing was acknowledged within %d s"
-                .formatted(TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS)));
+                .formatted(TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NANOS)));
       }
       cluster.pauseUntil(System.nanoTime() + LOOK_NANOS);
     }

@@ -34,8 +34,8 @@ final class Writer {
 
   private final Target target;
   private final Tally tally;
-  private final Room room;
-  private final Pace pace;
+  private final InFlightLimit room;
+  private final SendSchedule pace;
   private final Key key;
   private final byte[] random;
   private final Thread thread;
@@ -45,7 +45,7 @@ final class Writer {
   private CompletableFuture<Void> body = new CompletableFuture<>();
   private long commitAt = System.nanoTime();
 
-  Writer(Target target, Tally tally, Room room, Pace pace, Key key) {
+  Writer(Target target, Tally tally, InFlightLimit room, SendSchedule pace, Key key) {
     this.target = target;
     this.tally = tally;
     this.room = room;
@@ -62,7 +62,7 @@ final class Writer {
     try {
       for (long number = 0; !stopped; number++) {
         long since = pace.await(number);
-        if (since == Pace.SKIPPED) {
+        if (since == SendSchedule.SKIPPED) {
           tally.failed("more was on its way than the producer's memory takes");
         } else {
           send(number, since);
@@ -88,9 +88,9 @@ final class Writer {
             keyOf(number, since),
             ByteBuffer.wrap(random, at, target.size()));
     if (target.commitNanos() == 0) {
-      target.producer().send(record, new Told(since));
+      target.producer().send(record, new AckCallback(since));
     } else {
-      transactionAt(since).send(record, new Told(since));
+      transactionAt(since).send(record, new AckCallback(since));
     }
   }
 
@@ -112,10 +112,10 @@ final class Writer {
   }
 
   /** Made for each record, and kept until it is acknowledged: as small as can be. */
-  private final class Told implements SendCallback {
+  private final class AckCallback implements SendCallback {
     private final long since;
 
-    Told(long since) {
+    AckCallback(long since) {
       this.since = since;
     }
 

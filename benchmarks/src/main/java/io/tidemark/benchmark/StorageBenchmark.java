@@ -194,13 +194,13 @@ public final class StorageBenchmark implements Callable<Integer> {
     Path target = Files.createTempDirectory(directory, "reading-");
     try {
       long events = 1L << 30;
-      Reading.writeEvents(target, events);
-      Reading.writeBatches(target, 4L << 30);
+      ReplayBenchmark.writeEvents(target, events);
+      ReplayBenchmark.writeBatches(target, 4L << 30);
       List<Double> rates = new ArrayList<>();
       List<Double> recoveries = new ArrayList<>();
       for (int run = 0; run < runs; run++) {
-        rates.add(events / 1e3 / Reading.replayMillis(target));
-        recoveries.add(Reading.recoveryMillis(target));
+        rates.add(events / 1e3 / ReplayBenchmark.replayMillis(target));
+        recoveries.add(ReplayBenchmark.recoveryMillis(target));
       }
       heading("Reading in a new JVM of 64 MiB heap", "");
       ratio("replay of 1 GiB of 64 KiB events, MB/s", median(rates), "≥ 500");

@@ -8,7 +8,7 @@ import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.benchmark.Load;
-import io.tidemark.benchmark.micro.Piece;
+import io.tidemark.benchmark.micro.MicroBenchmark;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;
 import io.tidemark.journal.log.SegmentLogs;
@@ -36,7 +36,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * it into the page cache and let readers see it. The files are removed before they were forced, so
  * that the disk is not what is measured, and not filled.
  */
-public class JournalAppendBenchmark extends Piece {
+public class JournalAppendBenchmark extends MicroBenchmark {
   private static final String ID = "benchmark";
   private static final SegmentSizes SIZES = new SegmentSizes(64 << 20, 64 << 20);
   private static final long MAX_BYTES = 1 << 30;

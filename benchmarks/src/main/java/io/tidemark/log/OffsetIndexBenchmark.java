@@ -1,11 +1,11 @@
 package io.tidemark.log;
 
-import io.tidemark.benchmark.micro.Piece;
+import io.tidemark.benchmark.micro.MicroBenchmark;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;
 
 /** Where in the journal to begin to read, in the index of a log of 256 GiB. */
-public class OffsetIndexBenchmark extends Piece {
+public class OffsetIndexBenchmark extends MicroBenchmark {
   private static final int POINTS = 4_096;
   private static final int SPAN = 1_000;
 
@@ -16,7 +16,7 @@ public class OffsetIndexBenchmark extends Piece {
   public void fill() {
     for (int i = 0; i < POINTS; i++) {
       int bytes = (int) Layout.LARGEST_SPAN;
-      layout = layout.append((long) i * SPAN, i + 1L, bytes, new Newest(i, i));
+      layout = layout.append((long) i * SPAN, i + 1L, bytes, new MaxTimestamp(i, i));
     }
   }
 

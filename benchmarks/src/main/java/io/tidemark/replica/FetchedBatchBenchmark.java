@@ -1,17 +1,17 @@
 package io.tidemark.replica;
 
 import io.tidemark.benchmark.micro.Batches;
-import io.tidemark.benchmark.micro.Piece;
+import io.tidemark.benchmark.micro.MicroBenchmark;
 import io.tidemark.log.LogState;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replication.Truncation;
+import io.tidemark.replication.FollowerLogRules;
 import java.nio.ByteBuffer;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
 /** What a follower checks of a batch of 100 records that its leader sent. */
-public class FetchedBatchBenchmark extends Piece {
+public class FetchedBatchBenchmark extends MicroBenchmark {
   @Param({"100", "1024"})
   public int valueBytes;
 
@@ -28,6 +28,6 @@ public class FetchedBatchBenchmark extends Piece {
   /** Returns how many bytes are good. */
   @Benchmark
   public int check() {
-    return Truncation.check(LogState.EMPTY, fetched, 1).good().buffer().remaining();
+    return FollowerLogRules.check(LogState.EMPTY, fetched, 1).good().buffer().remaining();
   }
 }

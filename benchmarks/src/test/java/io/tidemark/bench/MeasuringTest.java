@@ -66,23 +66,23 @@ class MeasuringTest {
   @Test
   void a_record_of_an_open_loop_has_its_own_time_whatever_came_before() throws Exception {
     long start = System.nanoTime() - 1_000_000_000;
-    Pace pace = Pace.atRate(new Room(1_000, 100), 1_000, start);
+    SendSchedule pace = SendSchedule.atRate(new InFlightLimit(1_000, 100), 1_000, start);
 
     assertEquals(start + 5_000_000, pace.await(5));
     assertEquals(start + 100_000_000, pace.await(100));
-    assertEquals(1_500_000_000_000L, Pace.intendedAt(0, 2, 3_000));
+    assertEquals(1_500_000_000_000L, SendSchedule.intendedAt(0, 2, 3_000));
   }
 
   @Test
   void what_has_no_room_is_skipped_by_an_open_loop() throws Exception {
-    Room room = new Room(400, 100);
-    Pace pace = Pace.atRate(room, 1_000, System.nanoTime());
+    InFlightLimit room = new InFlightLimit(400, 100);
+    SendSchedule pace = SendSchedule.atRate(room, 1_000, System.nanoTime());
 
-    assertTrue(pace.await(0) != Pace.SKIPPED);
-    assertTrue(pace.await(0) != Pace.SKIPPED);
-    assertEquals(Pace.SKIPPED, pace.await(0));
+    assertTrue(pace.await(0) != SendSchedule.SKIPPED);
+    assertTrue(pace.await(0) != SendSchedule.SKIPPED);
+    assertEquals(SendSchedule.SKIPPED, pace.await(0));
     room.give();
-    assertTrue(pace.await(0) != Pace.SKIPPED);
+    assertTrue(pace.await(0) != SendSchedule.SKIPPED);
     assertFalse(room.take());
   }
 

@@ -16,9 +16,11 @@ final class Callbacks {
     } catch (Throwable e) {
       // Catches everything, as futures do with their stages, because this thread has other work
       // to do.
-      String told = String.valueOf(failure == null ? written : failure);
+      String outcome = String.valueOf(failure == null ? written : failure);
       LOG.error(
-          "a send callback threw an exception for the result {}; the producer continues", told, e);
+          "a send callback threw an exception for the result {}; the producer continues",
+          outcome,
+          e);
     }
   }
 }

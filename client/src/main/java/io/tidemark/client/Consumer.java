@@ -76,7 +76,7 @@ public final class Consumer {
       ConsumerSettings<K, V> settings, Subscription subscription) {
     return feeds(settings, subscription, Commits.NONE)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
-        .via(new HandOver<>(settings, (feed, record) -> record));
+        .via(new DeserializeStage<>(settings, (feed, record) -> record));
   }
 
   /**
@@ -121,9 +121,9 @@ public final class Consumer {
     return ConsumerRestarts.source(settings, consumer);
   }
 
-  private static <K, V> HandOver<K, V, CommittableMessage<K, V>> committable(
+  private static <K, V> DeserializeStage<K, V, CommittableMessage<K, V>> committable(
       ConsumerSettings<K, V> settings) {
-    return new HandOver<>(
+    return new DeserializeStage<>(
         settings, (feed, record) -> new CommittableMessage<>(record, feed.committable(record)));
   }
 

@@ -141,8 +141,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.answers = context.messageAdapter(GroupAnswered.class, Answered::new);
     List<String> topics =
-        setup.subscription() instanceof Subscription.Topics wanted
-            ? List.copyOf(wanted.topics())
+        setup.subscription() instanceof Subscription.Topics subscribed
+            ? List.copyOf(subscribed.topics())
             : List.of();
     this.search = new TopicSearch(topics);
     MemberSettings own =
@@ -212,14 +212,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Behavior<Command> onTick(Tick tick) {
     search.due(now()).forEach(this::ask);
     search
-        .complaints(now())
+        .errorsToReport(now())
         .forEach(
             it ->
                 getContext()
                     .getLog()
                     .warn("consumer group '{}' is waiting: {}; it keeps trying", groupId, it));
     search
-        .givenUp(now())
+        .timeoutError(now())
         .ifPresent(
             topic ->
                 failStream(

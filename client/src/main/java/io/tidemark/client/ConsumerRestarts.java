@@ -9,7 +9,7 @@ import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.Consumer.Control;
-import io.tidemark.client.internal.Asking;
+import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.serialization.SerializationFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -68,7 +68,7 @@ final class ConsumerRestarts {
   }
 
   private static void warn(Throwable thrown) {
-    Throwable failure = Asking.cause(thrown);
+    Throwable failure = RequestRetrier.cause(thrown);
     if (failure instanceof SerializationFailure bad) {
       LOG.warn(
           "Within restartOnFailures, a consumer has failed at a bad record of topic {}",

@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.Asking;
+import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.protocol.CommittedOffset;
@@ -101,7 +101,7 @@ final class GroupAdmin {
         .ask(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
             thrown ->
-                Asking.cause(thrown) instanceof GroupFailure it
+                RequestRetrier.cause(thrown) instanceof GroupFailure it
                         && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
                     ? CompletableFuture.completedFuture(
                         new GroupDescribed(
@@ -149,8 +149,9 @@ final class GroupAdmin {
   }
 
   CompletionStage<Void> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {
-    Map<TopicPartition, Long> wanted = Map.copyOf(offsets);
-    List<String> topics = wanted.keySet().stream().map(TopicPartition::topic).distinct().toList();
+    Map<TopicPartition, Long> requestedOffsets = Map.copyOf(offsets);
+    List<String> topics =
+        requestedOffsets.keySet().stream().map(TopicPartition::topic).distinct().toList();
     return Source.from(topics)
         .mapAsync(PARALLELISM, client::describeTopic)
         .runWith(Sink.seq(), client.system())
@@ -159,7 +160,7 @@ final class GroupAdmin {
               Map<String, TopicDescription> byName = new HashMap<>();
               described.forEach(topic -> byName.put(topic.topic(), topic));
               List<CommittedOffset> commits = new ArrayList<>();
-              wanted.forEach(
+              requestedOffsets.forEach(
                   (partition, offset) ->
                       commits.add(new CommittedOffset(idOf(partition, byName), offset, -1)));
               return groups.commit(groupId, commits);

@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.Asking;
 import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.CommittedOffset;
@@ -26,11 +26,11 @@ final class GroupCoordinatorClient {
   private static final Duration ANSWER = Duration.ofSeconds(3);
 
   private final ClusterNodes nodes;
-  private final Asking asking;
+  private final RequestRetrier retrier;
 
-  GroupCoordinatorClient(ClusterNodes nodes, Asking asking) {
+  GroupCoordinatorClient(ClusterNodes nodes, RequestRetrier retrier) {
     this.nodes = nodes;
-    this.asking = asking;
+    this.retrier = retrier;
   }
 
   /** Fails with {@link GroupFailure}. */
@@ -46,9 +46,9 @@ final class GroupCoordinatorClient {
 
   /** Fails with {@link GroupFailure}. */
   <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
-    return Asking.orFail(
-            asking.untilFinal(
-                patience -> askCoordinator(request, patience),
+    return RequestRetrier.orFail(
+            retrier.retryUntilFinal(
+                timeout -> askCoordinator(request, timeout),
                 response -> !response.error().isRetriable()),
             silence -> new GroupFailure(silence.error(), request.groupId(), silence.getMessage()))
         .thenCompose(
@@ -66,10 +66,10 @@ final class GroupCoordinatorClient {
   }
 
   /**
-   * @param patience time limit: half for finding the coordinator, half for its answer
+   * @param timeout time limit: half for finding the coordinator, half for its answer
    */
-  private CompletionStage<GroupResponse> askCoordinator(GroupRequest request, Duration patience) {
-    Duration each = Asking.least(ANSWER, patience.dividedBy(2));
+  private CompletionStage<GroupResponse> askCoordinator(GroupRequest request, Duration timeout) {
+    Duration each = RequestRetrier.least(ANSWER, timeout.dividedBy(2));
     return nodes
         .askAny(TopicDescribed.class, replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo), each)
         .thenCompose(

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The records of one partition while a consumer reads it. They arrive fetch by fetch, and {@link
- * HandOver} emits them one by one.
+ * DeserializeStage} emits them one by one.
  *
  * <p>One stream uses it. Its consumer stops it, and reads {@link #end} and {@link #id}. Invariant:
  * after {@link #stop}, no record is emitted, and {@link #end} is the position after the last one.
@@ -148,7 +148,7 @@ final class PartitionFeed {
       return Source.empty();
     }
     return Source.completionStageSource(
-            client.patientReader(partition, settings).thenApply(this::fetches))
+            client.retryingReader(partition, settings).thenApply(this::fetches))
         .mapMaterializedValue(used -> notUsed());
   }
 

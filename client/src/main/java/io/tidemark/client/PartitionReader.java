@@ -35,7 +35,7 @@ public final class PartitionReader {
 
   private final String topic;
   private final int partition;
-  private final Duration patience;
+  private final Duration timeout;
   private final ActorRef<ReaderActor.Command> actor;
   private final CompletableFuture<Done> ended;
 
@@ -45,13 +45,13 @@ public final class PartitionReader {
   private volatile int servedBy = -1;
 
   /**
-   * @param patience time limit for a call; null for none
+   * @param timeout time limit for a call; null for none
    */
-  PartitionReader(ReaderActor.Setup setup, Duration patience, ActorRef<ReaderActor.Command> actor) {
+  PartitionReader(ReaderActor.Setup setup, Duration timeout, ActorRef<ReaderActor.Command> actor) {
     this.topic = setup.topic();
     this.partition = setup.partition();
     this.ended = setup.ended();
-    this.patience = patience;
+    this.timeout = timeout;
     this.actor = actor;
     ended.thenRun(() -> unanswered.forEach(this::failAsClosed));
   }
@@ -109,7 +109,7 @@ public final class PartitionReader {
   }
 
   private CompletionStage<Long> find(Position position, long timestamp) {
-    return ask(result -> new ReaderActor.Find(position, timestamp, patience, result));
+    return ask(result -> new ReaderActor.Find(position, timestamp, timeout, result));
   }
 
   /**
@@ -118,7 +118,7 @@ public final class PartitionReader {
    * {@link OffsetOutOfRange} or {@link ReadFailure}.
    */
   public CompletionStage<Batches> fetch(long offset) {
-    return fetch(offset, -1, FETCH_BYTES, patience)
+    return fetch(offset, -1, FETCH_BYTES, timeout)
         .thenApply(
             served -> new Batches(served.response().records(), served.response().highWatermark()));
   }
@@ -209,7 +209,7 @@ public final class PartitionReader {
 
   /** Deletes the records before the offset, and returns the log's new start offset. */
   CompletionStage<Long> deleteBefore(long offset) {
-    return ask(result -> new ReaderActor.DeleteBefore(offset, patience, result));
+    return ask(result -> new ReaderActor.DeleteBefore(offset, timeout, result));
   }
 
   /** Closes the reader. Unanswered calls fail. */

@@ -9,8 +9,8 @@ import akka.stream.javadsl.Sink;
 import io.tidemark.client.ProducerMessage.Result;
 import io.tidemark.client.core.OutgoingRecord;
 import io.tidemark.client.core.QueueItem;
-import io.tidemark.client.internal.Asking;
 import io.tidemark.client.internal.BufferMemory;
+import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.TopicName;
@@ -197,7 +197,7 @@ public final class Producer<K, V> {
     CompletionStage<TransactionResult> result = transactor.run(transaction);
     CompletableFuture.completedFuture(transaction)
         .thenCompose(it -> body.apply(it).thenRun(() -> {}))
-        .whenComplete((done, failure) -> transaction.close(Asking.cause(failure)));
+        .whenComplete((done, failure) -> transaction.close(RequestRetrier.cause(failure)));
     return result;
   }
 
@@ -222,7 +222,7 @@ public final class Producer<K, V> {
     try {
       OutgoingRecord outgoing = serialized(record, callback);
       if (!memory.tryReserve(outgoing.bytes)) {
-        return noRoom(record, outgoing.bytes);
+        return bufferFullFailure(record, outgoing.bytes);
       }
       return hand(record, outgoing, transaction);
     } catch (RuntimeException e) {
@@ -241,7 +241,7 @@ public final class Producer<K, V> {
       return CompletableFuture.failedFuture(e);
     }
     if (outgoing.bytes > memory.limit()) {
-      return CompletableFuture.failedFuture(noRoom(record, outgoing.bytes));
+      return CompletableFuture.failedFuture(bufferFullFailure(record, outgoing.bytes));
     }
     CompletableFuture<PendingSend> result = new CompletableFuture<>();
     memory
@@ -249,7 +249,9 @@ public final class Producer<K, V> {
         .thenAccept(
             granted -> {
               RuntimeException refusal =
-                  granted ? hand(record, outgoing, transaction) : noRoom(record, outgoing.bytes);
+                  granted
+                      ? hand(record, outgoing, transaction)
+                      : bufferFullFailure(record, outgoing.bytes);
               if (refusal == null) {
                 result.complete(written);
               } else {
@@ -318,7 +320,7 @@ public final class Producer<K, V> {
         : TopicName.problemOf(topic);
   }
 
-  private ProducerFailure noRoom(ProducerRecord<?, ?> record, long size) {
+  private ProducerFailure bufferFullFailure(ProducerRecord<?, ?> record, long size) {
     if (size > memory.limit()) {
       return new ProducerFailure(
           ErrorCode.MESSAGE_TOO_LARGE,

@@ -62,7 +62,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private record Tick() implements Command {}
 
-  private record Rested() implements Command {}
+  private record IdleTimeout() implements Command {}
 
   /** A batch has waited for the full linger time. Dead letters of this message are not logged. */
   private record Lingered() implements Command, DeadLetterSuppression {}
@@ -70,9 +70,9 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   /** Interval of ticks while records are unacknowledged; the core decides what is due. */
   private static final Duration TICK = Duration.ofMillis(10);
 
-  private static final Duration REST = Duration.ofSeconds(1);
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
   private static final long FIND_AGAIN_NANOS = 200_000_000;
-  private static final long ID_PATIENCE_NANOS = 1_000_000_000;
+  private static final long PRODUCER_ID_TIMEOUT_NANOS = 1_000_000_000;
 
   private final String topic;
   private final ClusterNodes nodes;
@@ -102,7 +102,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   /** Number of records passed to the core, and how many of them have a reported result. */
   private long given;
 
-  private long told;
+  private long reported;
 
   /** The record with which the core failed. The core may not have stored it. */
   private OutgoingRecord stumbledOn;
@@ -167,7 +167,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         .onMessage(TakeSends.class, this::onTakeSends)
         .onMessage(Produced.class, this::onProduced)
         .onMessage(Tick.class, this::onTick)
-        .onMessage(Rested.class, this::onRested)
+        .onMessage(IdleTimeout.class, this::onIdleTimeout)
         .onMessage(Lingered.class, this::onLingered)
         .onMessage(Described.class, this::onDescribed)
         .onMessage(IdAnswered.class, this::onIdAnswered)
@@ -182,7 +182,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (sends.take(this::take)) {
       getContext().getSelf().tell(take);
     }
-    return goOn();
+    return resume();
   }
 
   private void take(QueueItem item) {
@@ -246,19 +246,21 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (now >= findAgainAt) {
       findAgainAt = now + FIND_AGAIN_NANOS;
       replicas.findWaiting();
-      search.complaints(now).forEach(it -> getContext().getLog().warn("Records wait for {}", it));
+      search
+          .errorsToReport(now)
+          .forEach(it -> getContext().getLog().warn("Records wait for {}", it));
     }
-    if (idAskedAt >= 0 && now - idAskedAt >= ID_PATIENCE_NANOS) {
+    if (idAskedAt >= 0 && now - idAskedAt >= PRODUCER_ID_TIMEOUT_NANOS) {
       askProducerId();
     }
     performAll(core.timePassed(now));
-    if (core.isIdle() && !timers.isTimerActive(new Rested())) {
-      timers.startSingleTimer(new Rested(), REST);
+    if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {
+      timers.startSingleTimer(new IdleTimeout(), IDLE_TIMEOUT);
     }
-    return goOn();
+    return resume();
   }
 
-  private Behavior<Command> onRested(Rested rested) {
+  private Behavior<Command> onIdleTimeout(IdleTimeout rested) {
     core.releaseBuffers();
     return this;
   }
@@ -270,7 +272,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Behavior<Command> perform(List<ProducerEffect> effects) {
     performAll(effects);
-    return goOn();
+    return resume();
   }
 
   private void performAll(List<ProducerEffect> effects) {
@@ -280,14 +282,14 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     }
   }
 
-  private Behavior<Command> goOn() {
+  private Behavior<Command> resume() {
     if (!ticking && !core.isIdle()) {
       ticking = true;
       timers.startSingleTimer(new Tick(), TICK);
     }
     if (core.lingersUntil() < lingersUntil) {
       lingersUntil = core.lingersUntil();
-      lingering.tellIn(lingersUntil - now());
+      lingering.scheduleIn(lingersUntil - now());
     }
     return this;
   }
@@ -328,7 +330,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private void askProducerId() {
     idAskedAt = now();
-    nodes.tellAny(new AskController(++idRequest, new InitProducerId(), ids));
+    nodes.sendToAny(new AskController(++idRequest, new InitProducerId(), ids));
   }
 
   /**
@@ -341,7 +343,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     long left = records.reservedBytes();
     long each = left / count;
     for (int i = 0; i < count; i++) {
-      told++;
+      reported++;
       Callbacks.tell((SendCallback) records.callbacks().get(i), written.apply(i), failure);
       long released = i < count - 1 ? each : left;
       left -= released;
@@ -356,10 +358,10 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private Behavior<Command> onPostStop(PostStop signal) {
     memory.close();
     String reason = "the actor system has ended";
-    performAll(core.giveUp(reason));
+    performAll(core.failPending(reason));
     ProducerFailure failure =
         new ProducerFailure(ErrorCode.REQUEST_TIMED_OUT, topic, -1, false, reason);
-    if (stumbledOn != null && told < given) {
+    if (stumbledOn != null && reported < given) {
       refuse(stumbledOn, failure);
     }
     flushes.values().forEach(done -> done.complete(null));

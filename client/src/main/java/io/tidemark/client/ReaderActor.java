@@ -39,21 +39,21 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     CompletableFuture<?> result();
 
     /** Its time limit; null for none. */
-    Duration patience();
+    Duration timeout();
   }
 
   /** Reads the next batches from an offset on. */
   record Read(
-      long offset, int lastEpoch, int maxBytes, Duration patience, CompletableFuture<Served> result)
+      long offset, int lastEpoch, int maxBytes, Duration timeout, CompletableFuture<Served> result)
       implements Call {}
 
   /** An answer, with the broker that gave it and the topic's ID. */
   record Served(FetchResponse response, int broker, UUID topicId) {}
 
-  record Find(Position position, long timestamp, Duration patience, CompletableFuture<Long> result)
+  record Find(Position position, long timestamp, Duration timeout, CompletableFuture<Long> result)
       implements Call {}
 
-  record DeleteBefore(long offset, Duration patience, CompletableFuture<Long> result)
+  record DeleteBefore(long offset, Duration timeout, CompletableFuture<Long> result)
       implements Call {}
 
   record Close() implements Command {}
@@ -69,9 +69,9 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   /**
    * A queued call.
    *
-   * @param giveUpAt deadline on the clock of {@link #now}
+   * @param expiresAt deadline on the clock of {@link #now}
    */
-  private record Waiting(Call call, long giveUpAt) {}
+  private record Waiting(Call call, long expiresAt) {}
 
   private static final Duration TICK = Duration.ofMillis(50);
   private static final int MAX_CALLS = 1_000;
@@ -170,8 +170,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
               new ReadFailure(ErrorCode.REQUEST_TIMED_OUT, topic, partition, reason));
       return this;
     }
-    boolean never = call.patience() == null;
-    calls.add(new Waiting(call, never ? Long.MAX_VALUE : now() + call.patience().toNanos()));
+    boolean never = call.timeout() == null;
+    calls.add(new Waiting(call, never ? Long.MAX_VALUE : now() + call.timeout().toNanos()));
     return calls.size() == 1 ? perform(begin(call)) : this;
   }
 
@@ -202,7 +202,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed found = described.topic();
     if (found.error() != ErrorCode.NONE) {
-      core.giveUp();
+      core.cancelRead();
       while (!calls.isEmpty()) {
         fail(new ReadFailure(found.error(), topic, partition, TopicFailure.NOT_AUTHORIZED));
       }
@@ -230,26 +230,27 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private Behavior<Command> onTick(Tick tick) {
     ticking = false;
-    giveUpOverdue(now());
+    expireOverdue(now());
     replicas.findWaiting();
     return perform(core.timePassed(now()));
   }
 
-  private void giveUpOverdue(long now) {
+  private void expireOverdue(long now) {
     Waiting first = calls.peek();
     for (Waiting waiting : List.copyOf(calls)) {
-      if (now >= waiting.giveUpAt()) {
+      if (now >= waiting.expiresAt()) {
         calls.remove(waiting);
-        ReaderEffect.Trouble trouble = core.trouble();
-        String reason = "no answer within " + waiting.call().patience() + ": " + trouble.reason();
+        ReaderEffect.ReadError lastFailure = core.lastFailure();
+        String reason =
+            "no answer within " + waiting.call().timeout() + ": " + lastFailure.reason();
         waiting
             .call()
             .result()
-            .completeExceptionally(new ReadFailure(trouble.error(), topic, partition, reason));
+            .completeExceptionally(new ReadFailure(lastFailure.error(), topic, partition, reason));
       }
     }
     if (first != null && calls.peek() != first) {
-      core.giveUp();
+      core.cancelRead();
     }
   }
 
@@ -297,17 +298,17 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     } else if (effect instanceof ReaderEffect.Refused refused) {
       fail(
           refused.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-              ? new ReadFailure(refused.error(), topic, partition, core.trouble().reason())
+              ? new ReadFailure(refused.error(), topic, partition, core.lastFailure().reason())
               : new ReadFailure(refused.error(), topic, partition));
-    } else if (effect instanceof ReaderEffect.Complain complaint) {
+    } else if (effect instanceof ReaderEffect.ReportError complaint) {
       getContext()
           .getLog()
           .warn(
               "Cannot read {}-{}: {}: {}; the reader keeps trying",
               topic,
               partition,
-              complaint.trouble().error(),
-              complaint.trouble().reason());
+              complaint.lastFailure().error(),
+              complaint.lastFailure().reason());
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }

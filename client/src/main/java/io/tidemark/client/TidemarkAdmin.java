@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.Asking;
 import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.client.internal.TopicSearch;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
@@ -49,14 +49,14 @@ public final class TidemarkAdmin {
   private static final Duration DESCRIBE = Duration.ofSeconds(3);
 
   private final TidemarkClient client;
-  private final Asking asking;
+  private final RequestRetrier retrier;
   private final GroupAdmin groups;
   private final Duration apiTimeout;
 
-  TidemarkAdmin(TidemarkClient client, Asking asking, Duration apiTimeout) {
+  TidemarkAdmin(TidemarkClient client, RequestRetrier retrier, Duration apiTimeout) {
     this.client = client;
-    this.asking = asking;
-    this.groups = new GroupAdmin(client, new GroupCoordinatorClient(client.nodes(), asking));
+    this.retrier = retrier;
+    this.groups = new GroupAdmin(client, new GroupCoordinatorClient(client.nodes(), retrier));
     this.apiTimeout = apiTimeout;
   }
 
@@ -75,8 +75,8 @@ public final class TidemarkAdmin {
 
   private CompletionStage<SortedMap<String, UUID>> listTopics(SortedMap<String, UUID> known) {
     String after = known.isEmpty() ? "" : known.lastKey();
-    return Asking.orFail(
-            asking.any(
+    return RequestRetrier.orFail(
+            retrier.any(
                 TopicsListed.class,
                 replyTo -> new ListTopics(after, replyTo),
                 DESCRIBE,
@@ -310,7 +310,7 @@ public final class TidemarkAdmin {
                         ControllerAnswered.class,
                         replyTo -> new AskController(0, change, replyTo),
                         VOTERS));
-    return Asking.orFail(
+    return RequestRetrier.orFail(
             answer,
             silence ->
                 new VoterFailure(
@@ -344,14 +344,14 @@ public final class TidemarkAdmin {
       return CompletableFuture.failedFuture(new TopicFailure(error, topic.topic(), reason));
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
-    return Asking.orFail(
+    return RequestRetrier.orFail(
             client
                 .nodes()
                 .ask(
                     address,
                     ReplicaMessage.Described.class,
                     replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
-                    Asking.least(DESCRIBE, apiTimeout)),
+                    RequestRetrier.least(DESCRIBE, apiTimeout)),
             silence ->
                 new TopicFailure(
                     ErrorCode.REQUEST_TIMED_OUT,

@@ -9,10 +9,10 @@ import akka.actor.typed.Props;
 import com.typesafe.config.Config;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.ProducerCoreSettings;
-import io.tidemark.client.internal.Asking;
 import io.tidemark.client.internal.BufferMemory;
 import io.tidemark.client.internal.ClientPortTransport;
 import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.common.ErrorCode;
@@ -53,7 +53,7 @@ public final class TidemarkClient {
   private final ActorSystem<?> system;
   private final ClusterNodes nodes;
   private final Duration apiTimeout;
-  private final Asking asking;
+  private final RequestRetrier retrier;
   private final Spawner spawner;
   private final Set<Producer<?, ?>> producers = ConcurrentHashMap.newKeySet();
 
@@ -66,7 +66,7 @@ public final class TidemarkClient {
     this.apiTimeout = apiTimeout(config);
     this.system = system;
     this.nodes = nodes;
-    this.asking = new Asking(nodes, apiTimeout);
+    this.retrier = new RequestRetrier(nodes, apiTimeout);
     this.spawner = new Spawner(system, CLIENTS + "-" + UUID.randomUUID());
     CoordinatedShutdown.get(system)
         .addTask(
@@ -171,7 +171,7 @@ public final class TidemarkClient {
   /**
    * Creates a reader whose calls have no time limit, so that a stream continues after any outage.
    */
-  CompletionStage<PartitionReader> patientReader(
+  CompletionStage<PartitionReader> retryingReader(
       TopicPartition partition, ConsumerSettings<?, ?> settings) {
     ReaderActor.Source source = new ReaderActor.Source(-1, settings.rack(), settings.isolation());
     return reader(partition.topic(), partition.partition(), source, null);
@@ -199,7 +199,7 @@ public final class TidemarkClient {
   }
 
   private CompletionStage<PartitionReader> reader(
-      String topic, int partition, ReaderActor.Source source, Duration patience) {
+      String topic, int partition, ReaderActor.Source source, Duration timeout) {
     if (topic == null || partition < 0) {
       return CompletableFuture.failedFuture(
           new ReadFailure(
@@ -211,7 +211,7 @@ public final class TidemarkClient {
     ReaderActor.Setup setup =
         new ReaderActor.Setup(topic, partition, source, nodes, new CompletableFuture<>());
     return spawn(ReaderActor.create(setup))
-        .thenApply(actor -> new PartitionReader(setup, patience, actor));
+        .thenApply(actor -> new PartitionReader(setup, timeout, actor));
   }
 
   public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
@@ -220,7 +220,7 @@ public final class TidemarkClient {
 
   /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */
   public TidemarkAdmin admin() {
-    return new TidemarkAdmin(this, asking, apiTimeout);
+    return new TidemarkAdmin(this, retrier, apiTimeout);
   }
 
   /**
@@ -262,8 +262,8 @@ public final class TidemarkClient {
 
   /** Only for requests that are safe to repeat. */
   CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
-    return Asking.orFail(
-            asking.any(
+    return RequestRetrier.orFail(
+            retrier.any(
                 ControllerAnswered.class,
                 replyTo -> new AskController(0, request, replyTo),
                 ANSWER,
@@ -283,8 +283,8 @@ public final class TidemarkClient {
    * answers.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
-    return Asking.orFail(
-            asking.any(
+    return RequestRetrier.orFail(
+            retrier.any(
                 TopicDescribed.class,
                 replyTo -> new DescribeTopic(topic, replyTo),
                 DESCRIBE,

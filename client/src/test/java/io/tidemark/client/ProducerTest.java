@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ProducerTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** Two such records fit into the memory of a small producer, and three do not. */
   private static final String LARGE = "x".repeat(350);
@@ -70,7 +70,7 @@ class ProducerTest {
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static <T extends Throwable> T failureOf(Class<T> type, CompletionStage<?> stage) {
@@ -81,7 +81,7 @@ class ProducerTest {
   private void await(Runnable assertion) {
     kit.createTestProbe()
         .awaitAssert(
-            PATIENCE,
+            TIMEOUT,
             () -> {
               assertion.run();
               return null;
@@ -458,22 +458,22 @@ class ProducerTest {
     actor.tell(new ProducerBehavior.Flush<>(flushes.getRef()));
     actor.tell(new ProducerBehavior.Send<>(huge, refusals.getRef()));
 
-    ProducerBehavior.Sent sent = replies.expectMessageClass(ProducerBehavior.Sent.class, PATIENCE);
+    ProducerBehavior.Sent sent = replies.expectMessageClass(ProducerBehavior.Sent.class, TIMEOUT);
     assertEquals(tea, sent.record());
     assertEquals(0, sent.metadata().offset());
     ProducerBehavior.Failed failed =
-        refusals.expectMessageClass(ProducerBehavior.Failed.class, PATIENCE);
+        refusals.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
     assertEquals(huge, failed.record());
     assertInstanceOf(ProducerFailure.class, failed.cause());
-    flushes.receiveMessage(PATIENCE);
+    flushes.receiveMessage(TIMEOUT);
 
     actor.tell(new ProducerBehavior.Send<>(record("cake"), replies.getRef()));
     actor.tell(new ProducerBehavior.Send<>(huge, refusals.getRef()));
     // Its answer tells that the one before was taken: a stop overtakes what is not.
-    refusals.expectMessageClass(ProducerBehavior.Failed.class, PATIENCE);
-    kit.stop(actor, PATIENCE);
+    refusals.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
+    kit.stop(actor, TIMEOUT);
 
     assertEquals(
-        1, replies.expectMessageClass(ProducerBehavior.Sent.class, PATIENCE).metadata().offset());
+        1, replies.expectMessageClass(ProducerBehavior.Sent.class, TIMEOUT).metadata().offset());
   }
 }

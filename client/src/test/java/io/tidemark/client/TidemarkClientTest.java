@@ -53,10 +53,10 @@ import org.junit.jupiter.api.Test;
 
 class TidemarkClientTest {
   /** Where nobody listens. */
-  private static final String NOBODY = "127.0.0.1:1";
+  private static final String UNREACHABLE_ADDRESS = "127.0.0.1:1";
 
   /** Longer than {@link #get} waits. */
-  private static final Duration PATIENT = Duration.ofMinutes(10);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);
 
   private static ActorTestKit kit;
   private static ScriptedBroker broker;
@@ -94,7 +94,7 @@ class TidemarkClientTest {
         type, assertThrows(ExecutionException.class, () -> get(stage)).getCause());
   }
 
-  private static void assertTells(Throwable failure, String... parts) {
+  private static void assertMessageContains(Throwable failure, String... parts) {
     for (String part : parts) {
       assertTrue(failure.getMessage().contains(part), failure.getMessage());
     }
@@ -129,7 +129,7 @@ class TidemarkClientTest {
             reader.deleteBefore(-1))) {
       ReadFailure failure = failureOf(ReadFailure.class, asked);
       assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failure.error());
-      assertTells(failure, "missing-0", "PT0.3S", "create it");
+      assertMessageContains(failure, "missing-0", "PT0.3S", "create it");
     }
     reader.close();
   }
@@ -138,7 +138,7 @@ class TidemarkClientTest {
   void a_reader_of_a_replica_that_is_not_there_tells_who_has_one() throws Exception {
     PartitionReader reader = get(client.replicaReader(TOPIC, 0, 9));
 
-    assertTells(failureOf(ReadFailure.class, reader.fetch(3)), "broker 9", "[1]");
+    assertMessageContains(failureOf(ReadFailure.class, reader.fetch(3)), "broker 9", "[1]");
     assertEquals(8, get(reader.latest()));
     reader.close();
   }
@@ -151,11 +151,12 @@ class TidemarkClientTest {
       ClusterNodes nodes = new ClusterNodes(starting.system(), List.of(address));
 
       CompletionStage<?> answer =
-          nodes.askAny(TopicDescribed.class, replyTo -> new DescribeTopic(null, replyTo), PATIENT);
+          nodes.askAny(
+              TopicDescribed.class, replyTo -> new DescribeTopic(null, replyTo), LONG_TIMEOUT);
 
       Unanswered failure = failureOf(Unanswered.class, answer);
       assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
-      assertTells(failure, address);
+      assertMessageContains(failure, address);
     } finally {
       starting.shutdownTestKit();
     }
@@ -166,7 +167,7 @@ class TidemarkClientTest {
     PartitionReader reader = get(client.reader(TOPIC, 0));
 
     for (Instant time : List.of(Instant.MIN, Instant.MAX)) {
-      assertTells(
+      assertMessageContains(
           failureOf(IllegalArgumentException.class, reader.firstSince(time)), time.toString());
     }
     reader.close();
@@ -185,7 +186,7 @@ class TidemarkClientTest {
         List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3))) {
       ReadFailure failure = failureOf(ReadFailure.class, asked);
       assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
-      assertTells(failure, "epoch 5", "epoch 4");
+      assertMessageContains(failure, "epoch 5", "epoch 4");
     }
   }
 
@@ -237,9 +238,9 @@ class TidemarkClientTest {
     return new BrokerTransport() {
       @Override
       public <T> CompletionStage<Object> ask(
-          String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+          String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
         asks.incrementAndGet();
-        return real.ask(address, question, patience);
+        return real.ask(address, question, timeout);
       }
 
       @Override
@@ -270,49 +271,53 @@ class TidemarkClientTest {
   void a_closed_reader_fails_what_it_was_and_is_asked() throws Exception {
     PartitionReader reader =
         get(
-            client.patientReader(
+            client.retryingReader(
                 new TopicPartition("missing", 0),
                 ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())));
     CompletionStage<Long> before = reader.latest();
 
     reader.close();
 
-    assertTells(failureOf(IllegalStateException.class, before), "missing-0");
-    assertTells(failureOf(IllegalStateException.class, reader.earliest()), "closed");
+    assertMessageContains(failureOf(IllegalStateException.class, before), "missing-0");
+    assertMessageContains(failureOf(IllegalStateException.class, reader.earliest()), "closed");
   }
 
   @Test
   void another_broker_is_asked_when_one_does_not_answer() throws Exception {
-    assertEquals(1, get(clientOf(NOBODY, broker.address()).describeTopic(TOPIC)).controllerId());
+    assertEquals(
+        1,
+        get(clientOf(UNREACHABLE_ADDRESS, broker.address()).describeTopic(TOPIC)).controllerId());
   }
 
   @Test
   void that_nobody_answers_is_not_told_as_a_missing_topic() {
-    TidemarkClient lonely = clientOf(NOBODY);
+    TidemarkClient lonely = clientOf(UNREACHABLE_ADDRESS);
 
     TopicFailure described = failureOf(TopicFailure.class, lonely.describeTopic(TOPIC));
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, described.error());
-    assertTells(described, "topic 'orders'", NOBODY, "PT0.3S");
-    assertTells(
+    assertMessageContains(described, "topic 'orders'", UNREACHABLE_ADDRESS, "PT0.3S");
+    assertMessageContains(
         failureOf(TopicFailure.class, lonely.createTopic(TOPIC, 1, 1, Map.of())),
-        NOBODY,
+        UNREACHABLE_ADDRESS,
         "it is unknown whether this CreateTopic was done");
-    assertTells(failureOf(GroupFailure.class, lonely.admin().describeGroup("billing")), NOBODY);
-    assertTells(
+    assertMessageContains(
+        failureOf(GroupFailure.class, lonely.admin().describeGroup("billing")),
+        UNREACHABLE_ADDRESS);
+    assertMessageContains(
         failureOf(TopicFailure.class, lonely.describeTopic(null)),
         "REQUEST_TIMED_OUT: the cluster");
   }
 
   @Test
   void a_broker_that_has_just_started_is_passed_over_for_one_that_knows_the_cluster() {
-    TestProbe<TopicDescribed> asker = kit.createTestProbe();
+    TestProbe<TopicDescribed> requester = kit.createTestProbe();
     ClusterNodes nodes =
         new ClusterNodes(kit.system(), List.of(broker.address(), broker.address()));
     broker.notReady.set(1);
 
-    nodes.describe(TOPIC, asker.getRef());
+    nodes.describe(TOPIC, requester.getRef());
 
-    assertEquals(ErrorCode.NONE, asker.receiveMessage().error());
+    assertEquals(ErrorCode.NONE, requester.receiveMessage().error());
   }
 
   @Test
@@ -328,7 +333,7 @@ class TidemarkClientTest {
   void a_replica_that_is_not_described_is_told_with_its_broker() throws Exception {
     TopicDescription topic = get(client.describeTopic(TOPIC));
 
-    assertTells(
+    assertMessageContains(
         failureOf(TopicFailure.class, client.admin().describeReplica(topic, 0, ScriptedBroker.ID)),
         "broker 1",
         "partition 0",
@@ -415,6 +420,6 @@ class TidemarkClientTest {
             ended.system(), new ClusterNodes(ended.system(), List.of(broker.address())));
     ended.shutdownTestKit();
 
-    assertTells(failureOf(IllegalStateException.class, late.reader(TOPIC, 0)), "'ended'");
+    assertMessageContains(failureOf(IllegalStateException.class, late.reader(TOPIC, 0)), "'ended'");
   }
 }

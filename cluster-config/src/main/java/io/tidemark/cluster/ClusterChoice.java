@@ -31,7 +31,7 @@ final class ClusterChoice {
     record Join(String address) implements Decision {}
 
     /** This node is in another cluster than the leader, and has to restart. */
-    record StartAnew() implements Decision {}
+    record RestartNode() implements Decision {}
   }
 
   /**
@@ -40,7 +40,7 @@ final class ClusterChoice {
    * @param joined whether this node is in a cluster
    * @param oldest the oldest member of that cluster, which identifies it; null for none
    */
-  record Situation(String leader, boolean registered, boolean joined, String oldest) {}
+  record JoinState(String leader, boolean registered, boolean joined, String oldest) {}
 
   private record Answer(boolean joined, String oldest, long at) {}
 
@@ -50,7 +50,7 @@ final class ClusterChoice {
   private final List<String> voters;
   private final Map<String, Answer> answers = new HashMap<>();
   private String leader;
-  private long askingSince;
+  private long probingSince;
   private long strayedSince = -1;
 
   ClusterChoice(String self, List<String> voters) {
@@ -59,7 +59,7 @@ final class ClusterChoice {
   }
 
   /** The voters to ask whether they are in a cluster. */
-  List<String> toAsk(Situation situation) {
+  List<String> toAsk(JoinState situation) {
     if (situation.leader() == null) {
       return List.of();
     }
@@ -75,14 +75,14 @@ final class ClusterChoice {
     answers.put(address, new Answer(joined, oldest, now));
   }
 
-  Decision decide(Situation situation, long now) {
+  Decision decide(JoinState situation, long now) {
     if (situation.leader() == null) {
       leader = null;
       return WAIT;
     }
     if (!situation.leader().equals(leader)) {
       leader = situation.leader();
-      askingSince = now;
+      probingSince = now;
       strayedSince = -1;
       answers.clear();
     }
@@ -106,11 +106,11 @@ final class ClusterChoice {
       }
     }
     long free = voters.stream().filter(it -> it.equals(self) || answers.containsKey(it)).count();
-    boolean waitedLong = now - askingSince >= SILENCE_NANOS && 2 * free > voters.size();
+    boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * free > voters.size();
     return free == voters.size() || waitedLong ? new Decision.Form() : WAIT;
   }
 
-  private Decision checkCluster(Situation situation, long now) {
+  private Decision checkCluster(JoinState situation, long now) {
     Answer answer = leader.equals(self) ? null : answers.get(leader);
     boolean differs =
         answer != null
@@ -122,6 +122,6 @@ final class ClusterChoice {
     } else if (differs && strayedSince < 0) {
       strayedSince = now;
     }
-    return differs && now - strayedSince >= STRAY_NANOS ? new Decision.StartAnew() : WAIT;
+    return differs && now - strayedSince >= STRAY_NANOS ? new Decision.RestartNode() : WAIT;
   }
 }

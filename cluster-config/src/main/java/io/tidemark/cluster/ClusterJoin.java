@@ -15,7 +15,7 @@ import akka.cluster.MemberStatus;
 import akka.cluster.typed.Cluster;
 import akka.cluster.typed.Join;
 import io.tidemark.cluster.ClusterChoice.Decision;
-import io.tidemark.cluster.ClusterChoice.Situation;
+import io.tidemark.cluster.ClusterChoice.JoinState;
 import io.tidemark.wire.ControlMessage;
 import java.time.Duration;
 import java.util.List;
@@ -52,13 +52,13 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
    * @param voters addresses of the quorum's voters
    * @param leader the address of its leader, null while it is not known
    * @param registered whether the quorum has accepted this node's broker
-   * @param startAnew runs when the node is in another cluster than the leader
+   * @param restartNode runs when the node is in another cluster than the leader
    */
   record Node(
       List<String> voters,
       Supplier<String> leader,
       BooleanSupplier registered,
-      Runnable startAnew) {}
+      Runnable restartNode) {}
 
   private final TimerScheduler<Command> timers;
   private final Node node;
@@ -107,21 +107,21 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    Situation situation =
-        new Situation(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
+    JoinState situation =
+        new JoinState(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
     Decision decision = choice.decide(situation, now());
     if (decision instanceof Decision.Form) {
       getContext().getLog().debug("{} forms the Akka cluster", self);
       join(self);
     } else if (decision instanceof Decision.Join other) {
       join(other.address());
-    } else if (decision instanceof Decision.StartAnew) {
+    } else if (decision instanceof Decision.RestartNode) {
       getContext()
           .getLog()
           .warn(
               "{} is in another Akka cluster than the controller, and restarts its actor system",
               self);
-      node.startAnew().run();
+      node.restartNode().run();
       return Behaviors.stopped();
     }
     choice.toAsk(situation).forEach(this::ask);

@@ -1,6 +1,6 @@
 package io.tidemark.cluster;
 
-import io.tidemark.broker.actor.LogShelf;
+import io.tidemark.broker.actor.LogQuarantine;
 import io.tidemark.journal.Storage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.actor.PartitionReplica;
@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The damaged logs of a node's replicas. They stay in the storage directory until replaced. */
-final class DamagedLogs implements LogShelf {
+final class DamagedLogs implements LogQuarantine {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedLogs.class);
 
   private final Storage storage;
@@ -33,7 +33,7 @@ final class DamagedLogs implements LogShelf {
     return CompletableFuture.runAsync(
         () -> {
           try {
-            storage.setAside(PartitionReplica.persistenceId(partition, broker));
+            storage.quarantineLog(PartitionReplica.persistenceId(partition, broker));
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
@@ -47,7 +47,7 @@ final class DamagedLogs implements LogShelf {
     blocking.execute(
         () -> {
           try {
-            storage.deleteAside(PartitionReplica.persistenceId(partition, broker));
+            storage.deleteQuarantined(PartitionReplica.persistenceId(partition, broker));
           } catch (IOException e) {
             LOG.warn("The damaged log of {} cannot be deleted: {}", partition, e.toString());
           }
@@ -73,7 +73,7 @@ final class DamagedLogs implements LogShelf {
   @Override
   public List<PartitionId> content() {
     try {
-      return ReplicaShards.storedOn(broker, storage.setAside());
+      return ReplicaShards.storedOn(broker, storage.quarantineLog());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
     }

@@ -73,8 +73,8 @@ final class Liveness {
 
   /** Replaces the brokers to watch. */
   void watch(Map<Integer, Peer> peers) {
-    Map<Integer, Peer> wanted = Map.copyOf(peers);
-    connections.schedule(0, () -> replace(wanted));
+    Map<Integer, Peer> currentPeers = Map.copyOf(peers);
+    connections.schedule(0, () -> replace(currentPeers));
   }
 
   private void replace(Map<Integer, Peer> peers) {

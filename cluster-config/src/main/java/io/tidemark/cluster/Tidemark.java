@@ -195,7 +195,7 @@ public final class Tidemark implements Extension {
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),
             "tidemark-leave",
             () ->
-                new Departure(system, node, settings.brokerId())
+                new ControlledShutdown(system, node, settings.brokerId())
                     .run(this::isLastOfVoters)
                     .whenComplete((done, failure) -> shards = null));
   }
@@ -300,7 +300,7 @@ public final class Tidemark implements Extension {
 
   private void peerDied(int brokerId, UUID ended) {
     tellNode(new TidemarkNode.PeerDied(brokerId, ended));
-    tellObservers(observer -> observer.processEnded(ended));
+    notifyObservers(observer -> observer.processEnded(ended));
   }
 
   /**
@@ -314,7 +314,7 @@ public final class Tidemark implements Extension {
     }
   }
 
-  private void tellObservers(Consumer<NodeObserver> news) {
+  private void notifyObservers(Consumer<NodeObserver> news) {
     synchronized (observers) {
       observers.forEach(news);
     }
@@ -419,14 +419,17 @@ public final class Tidemark implements Extension {
    * Joins the Akka cluster of the active controller. If this node is the controller, it forms the
    * cluster. For systems without seed nodes or another way to join.
    *
-   * @param startAnew runs when this node is in another cluster than the controller. End the actor
+   * @param restartNode runs when this node is in another cluster than the controller. End the actor
    *     system then, and start a new one
    */
-  public void joinCluster(Runnable startAnew) {
+  public void joinCluster(Runnable restartNode) {
     system.systemActorOf(
         ClusterJoin.create(
             new ClusterJoin.Node(
-                settings.voters(), () -> controllerAddress, () -> isRegistered(image), startAnew)),
+                settings.voters(),
+                () -> controllerAddress,
+                () -> isRegistered(image),
+                restartNode)),
         ClusterJoin.NAME,
         Props.empty());
   }

@@ -44,7 +44,7 @@ public record TidemarkSettings(
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
   private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
-  private static final int WANTED_FRAME = (1 << 20) + (64 << 10);
+  private static final int PREFERRED_FRAME_BYTES = (1 << 20) + (64 << 10);
   private static final int LAG_TIME_WARNING_MS = 5_000;
 
   /**
@@ -149,7 +149,7 @@ public record TidemarkSettings(
   /** Settings that are allowed but probably a mistake, each with advice. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
-    if (maxMessageBytes < WANTED_FRAME) {
+    if (maxMessageBytes < PREFERRED_FRAME_BYTES) {
       warnings.add(
           "%s and %s allow %d bytes, so records above that are refused; set both to 2 MiB for records of 1 MiB"
               .formatted(FRAME, LARGE_FRAME, maxMessageBytes));

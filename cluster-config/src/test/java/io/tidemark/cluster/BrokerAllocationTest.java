@@ -29,7 +29,7 @@ import scala.collection.immutable.Vector$;
 import scala.jdk.javaapi.FutureConverters;
 
 class BrokerAllocationTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String NODE_CONFIG =
       """
       akka.actor.provider = cluster
@@ -119,7 +119,7 @@ class BrokerAllocationTest {
     cluster.join(cluster.selfAddress());
     new TestKit(system)
         .awaitAssert(
-            PATIENCE,
+            TIMEOUT,
             () -> {
               assertEquals(MemberStatus.up(), cluster.selfMember().status());
               return null;

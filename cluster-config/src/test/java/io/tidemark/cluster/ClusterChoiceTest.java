@@ -3,7 +3,7 @@ package io.tidemark.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.cluster.ClusterChoice.Decision;
-import io.tidemark.cluster.ClusterChoice.Situation;
+import io.tidemark.cluster.ClusterChoice.JoinState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -13,12 +13,12 @@ class ClusterChoiceTest {
 
   private final ClusterChoice choice = new ClusterChoice("a", List.of("a", "b", "c"));
 
-  private static Situation alone(String leader, boolean registered) {
-    return new Situation(leader, registered, false, null);
+  private static JoinState alone(String leader, boolean registered) {
+    return new JoinState(leader, registered, false, null);
   }
 
-  private static Situation in(String leader, String oldest) {
-    return new Situation(leader, true, true, oldest);
+  private static JoinState in(String leader, String oldest) {
+    return new JoinState(leader, true, true, oldest);
   }
 
   @Test
@@ -109,7 +109,7 @@ class ClusterChoiceTest {
     choice.answered("b", true, "b#1", 1 + ClusterChoice.STRAY_NANOS);
 
     assertEquals(
-        new Decision.StartAnew(), choice.decide(in("b", "a#1"), 1 + ClusterChoice.STRAY_NANOS));
+        new Decision.RestartNode(), choice.decide(in("b", "a#1"), 1 + ClusterChoice.STRAY_NANOS));
   }
 
   @Test

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 final class GroupLoad {
   private static final int LARGE = 5_000;
   private static final int SMALL_FOR_EACH_LARGE = 5;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final BrokerActors nodes;
   private final String coordinator;
@@ -55,7 +55,7 @@ final class GroupLoad {
   boolean commit(String large, List<String> created) {
     do {
       send(large, 0, 1);
-    } while (answers.receiveMessage(PATIENCE).response().error().isRetriable());
+    } while (answers.receiveMessage(TIMEOUT).response().error().isRetriable());
     int sent = 0;
     for (String group : created) {
       if (sent++ % SMALL_FOR_EACH_LARGE == 0) {
@@ -66,7 +66,7 @@ final class GroupLoad {
     int expected = sent + (sent + SMALL_FOR_EACH_LARGE - 1) / SMALL_FOR_EACH_LARGE;
     boolean committed = true;
     for (int i = 0; i < expected; i++) {
-      ErrorCode error = answers.receiveMessage(PATIENCE).response().error();
+      ErrorCode error = answers.receiveMessage(TIMEOUT).response().error();
       assertTrue(error == ErrorCode.NONE || error.isRetriable(), error::toString);
       committed &= error == ErrorCode.NONE;
     }

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 final class LocalCluster implements AutoCloseable {
   static final List<Integer> IDS = List.of(1, 2, 3);
   private static final String NAME = "tidemark";
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final Path dir;
@@ -99,12 +99,12 @@ final class LocalCluster implements AutoCloseable {
             NAME,
             own.withFallback(settings).withFallback(config("tidemark-node.conf")).resolve());
     nodes.put(id, system);
-    Tidemark.get(system).joinCluster(() -> startAnew(id, system));
+    Tidemark.get(system).joinCluster(() -> restartNode(id, system));
     return system;
   }
 
   /** On a busy machine two nodes may each form a cluster; one of them then joins the other. */
-  private void startAnew(int id, ActorSystem<Void> strayed) {
+  private void restartNode(int id, ActorSystem<Void> strayed) {
     strayed.terminate();
     strayed
         .getWhenTerminated()
@@ -202,7 +202,7 @@ final class LocalCluster implements AutoCloseable {
 
   TopicDescription awaitTopic(String topic, Predicate<TopicDescription> condition) {
     return probe.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         PAUSE,
         () -> {
           TopicDescription found = await(client.describeTopic(topic));
@@ -216,7 +216,7 @@ final class LocalCluster implements AutoCloseable {
   /** Until it holds. */
   void awaitAssert(Runnable assertion) {
     probe.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         PAUSE,
         () -> {
           assertion.run();

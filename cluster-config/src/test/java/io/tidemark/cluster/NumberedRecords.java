@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Numbers written to a topic, dealt out over its partitions, and what was acknowledged of them. */
 public final class NumberedRecords {
-  private static final long PATIENCE_SECONDS = 90;
+  private static final long TIMEOUT_SECONDS = 90;
 
   private final ActorSystem<?> system;
   private final TidemarkClient client;
@@ -85,6 +85,6 @@ public final class NumberedRecords {
 
   /** The answer; a failure fails the test. */
   public static <T> T await(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
   }
 }

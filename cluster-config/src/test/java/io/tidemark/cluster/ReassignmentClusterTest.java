@@ -77,11 +77,11 @@ class ReassignmentClusterTest {
     createWithTwoReplicas("orders");
     refusesUnknownBroker();
     await(records.write(500));
-    List<Integer> wanted = List.of(other(), before.get(1));
+    List<Integer> targetReplicas = List.of(other(), before.get(1));
 
     CompletableFuture<Void> away = records.write(2_000);
-    await(cluster.client().admin().reassignPartition(topic, 0, wanted));
-    awaitMoved(wanted);
+    await(cluster.client().admin().reassignPartition(topic, 0, targetReplicas));
+    awaitMoved(targetReplicas);
     await(away);
     cluster.awaitAssert(() -> assertEquals(0, segments(before.get(0))));
 
@@ -118,10 +118,10 @@ class ReassignmentClusterTest {
     createWithTwoReplicas("payments");
     await(records.write(500));
     int down = before.get(1);
-    List<Integer> wanted = List.of(before.get(0), other());
+    List<Integer> targetReplicas = List.of(before.get(0), other());
     cluster.stop(down);
-    await(cluster.client().admin().reassignPartition(topic, 0, wanted));
-    awaitMoved(wanted);
+    await(cluster.client().admin().reassignPartition(topic, 0, targetReplicas));
+    awaitMoved(targetReplicas);
 
     cluster.start(down);
 

@@ -68,13 +68,13 @@ class TidemarkSettingsTest {
         "tidemark.replication.tail-cache | much | much | 1048576 to 68719476736 bytes",
       })
   void a_wrong_value_is_told_with_its_path_and_what_is_allowed(
-      String path, String value, String told, String allowed) {
+      String path, String value, String expectedMessage, String allowed) {
     Config wrong = config(path + " = " + value);
 
     IllegalArgumentException failure =
         assertThrows(IllegalArgumentException.class, () -> TidemarkSettings.from(wrong));
 
-    assertEquals(path + " is " + told + "; allowed: " + allowed, failure.getMessage());
+    assertEquals(path + " is " + expectedMessage + "; allowed: " + allowed, failure.getMessage());
   }
 
   @ParameterizedTest

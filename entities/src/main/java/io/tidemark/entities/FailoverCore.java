@@ -61,8 +61,8 @@ final class FailoverCore {
   private UUID registered;
   private boolean ran;
   private long pausedSince;
-  private boolean pauseTold;
-  private String fallbackTold = "";
+  private boolean pauseReported;
+  private String reportedFallback = "";
 
   /**
    * @param uid of this actor system
@@ -166,8 +166,8 @@ final class FailoverCore {
     if (fallback.mustRestart()) {
       return end("it was cut off from most members for too long");
     }
-    tellPause(now, out);
-    tellFallback(now, out);
+    reportPause(now, out);
+    reportFallback(now, out);
     Set<Long> present = new HashSet<>();
     for (Member member : others) {
       present.add(member.uid());
@@ -188,7 +188,7 @@ final class FailoverCore {
     return incarnation != null && sessions.isOver(incarnation, now);
   }
 
-  private void tellFallback(long now, List<FailoverEffect> out) {
+  private void reportFallback(long now, List<FailoverEffect> out) {
     String message = "";
     if (fallback.blocks()) {
       message =
@@ -197,10 +197,10 @@ final class FailoverCore {
       message =
           "Entities continue on node %d without a controller quorum, because it reaches most members. Fail-over is now as slow and as safe as Akka's own. Start the missing voters";
     }
-    if (!message.isEmpty() && !message.equals(fallbackTold)) {
+    if (!message.isEmpty() && !message.equals(reportedFallback)) {
       out.add(new Report(true, message.formatted(brokerId)));
     }
-    fallbackTold = message;
+    reportedFallback = message;
   }
 
   private void downWithoutQuorum(Member member, List<FailoverEffect> out) {
@@ -251,17 +251,17 @@ final class FailoverCore {
     }
   }
 
-  private void tellPause(long now, List<FailoverEffect> out) {
+  private void reportPause(long now, List<FailoverEffect> out) {
     if (lease.isValid(now)) {
-      if (!ran || pauseTold) {
+      if (!ran || pauseReported) {
         String message = "Entities run on node %d: the controller quorum has confirmed its session";
         out.add(new Report(false, message.formatted(brokerId)));
       }
       ran = true;
-      pauseTold = false;
+      pauseReported = false;
       pausedSince = now;
-    } else if (!pauseTold && now - pausedSince >= (ran ? PAUSE_NANOS : START_NANOS)) {
-      pauseTold = true;
+    } else if (!pauseReported && now - pausedSince >= (ran ? PAUSE_NANOS : START_NANOS)) {
+      pauseReported = true;
       String message =
           "Entities wait on node %d: no controller quorum confirms its session. They go on when most"
               + " nodes of tidemark.controller.voters run and are reached from here";

@@ -43,7 +43,7 @@ final class Counters {
       """;
 
   /** For tests without faults: a busy machine must not look like one. */
-  static final String PATIENT =
+  static final String LONG_TIMEOUTS =
       """
       tidemark.controller.session-timeout = 20 s
       akka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout = 20 s
@@ -151,14 +151,14 @@ final class Counters {
 
   /** Asks a node's own region all the time, whatever the others think of that node. */
   static void askStubbornly(ActorSystem<Void> node) {
-    ActorRef<Answer> nobody = node.ignoreRef();
+    ActorRef<Answer> ignored = node.ignoreRef();
     node.scheduler()
         .scheduleAtFixedRate(
             Duration.ZERO,
             Duration.ofMillis(20),
             () -> {
               for (int i = 0; i < ENTITIES; i++) {
-                refOf(node, "entity-" + i).tell(new Ask(nobody));
+                refOf(node, "entity-" + i).tell(new Ask(ignored));
               }
             },
             node.executionContext());

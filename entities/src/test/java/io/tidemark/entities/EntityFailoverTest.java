@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.Counters.PATIENT;
+import static io.tidemark.entities.Counters.LONG_TIMEOUTS;
 import static io.tidemark.entities.Counters.SETTINGS;
 import static io.tidemark.entities.Counters.ask;
 import static io.tidemark.entities.Counters.askAll;
@@ -82,7 +82,7 @@ class EntityFailoverTest {
   @Test
   void a_member_that_the_quorum_has_not_accepted_gets_no_shards(@TempDir Path dir) {
     try (TidemarkTestKit kit =
-        TidemarkTestKit.singleNode().withSettings(SETTINGS + PATIENT).start()) {
+        TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
       ActorSystem<Void> ready = kit.node(1);
       host(ready);
       ask(ready, "first");

@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.Counters.PATIENT;
+import static io.tidemark.entities.Counters.LONG_TIMEOUTS;
 import static io.tidemark.entities.Counters.SETTINGS;
 import static io.tidemark.entities.Counters.askAll;
 import static io.tidemark.entities.Counters.awaitRegions;
@@ -22,7 +22,7 @@ class EntityHandOverTest {
   @Test
   void a_rolling_restart_hands_shards_over_without_a_fail_over() {
     try (TidemarkTestKit kit =
-        TidemarkTestKit.threeNodes().withSettings(SETTINGS + PATIENT).start()) {
+        TidemarkTestKit.threeNodes().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
       IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
       for (int id = 1; id <= 3; id++) {
         ActorSystem<Void> other = kit.node(id % 3 + 1);

@@ -6,7 +6,7 @@ import io.tidemark.kafka.common.SilentLogs;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.Quotas;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.HashMap;
@@ -59,7 +59,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private final RequestRouter router;
   private final ConnectionLimits<Connection> limits;
   private final Quotas quotas;
-  private final RareLog faults = new RareLog(LOG);
+  private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
   private final SimpleMemoryPool memory;
   private final ClientMemory buffers = new ClientMemory(MAX_BUFFERED_BYTES);
   private final Selector selector;

@@ -4,7 +4,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.ClientPort;
 import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.security.Quotas;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ClosedChannelException;
@@ -22,7 +22,7 @@ final class KafkaPort implements ClientPort {
   /** After a failure, which is often one that lasts: no file handles are left. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final RareLog faults = new RareLog(LOG);
+  private final RateLimitedLogger faults = new RateLimitedLogger(LOG);
   private final KafkaSettings settings;
   private final ServerSocketChannel server;
   private volatile ConnectionLoop connections;

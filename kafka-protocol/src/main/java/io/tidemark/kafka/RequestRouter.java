@@ -23,7 +23,7 @@ import io.tidemark.kafka.transaction.InitProducerIdRequests;
 import io.tidemark.kafka.transaction.TransactionListings;
 import io.tidemark.kafka.transaction.TransactionRequests;
 import io.tidemark.security.Caller;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -82,7 +82,8 @@ final class RequestRouter {
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
   private final Handlers handlers;
-  private final RareLog faults = new RareLog(LoggerFactory.getLogger(RequestRouter.class));
+  private final RateLimitedLogger faults =
+      new RateLimitedLogger(LoggerFactory.getLogger(RequestRouter.class));
   private final ProduceRequests produces;
   private final ApiVersionCollection versions = new ApiVersionCollection();
 

@@ -49,11 +49,12 @@ class DashboardApiTest {
                   .formatted(PORT));
 
   private static Tidemark node;
-  private static Visitor ada;
-  private static Visitor bob;
+  private static DashboardClient ada;
+  private static DashboardClient bob;
 
-  private static Visitor visitor(String name) {
-    return Visitor.of(node.system(), new TidemarkDashboard(node.system()).routes(name, false));
+  private static DashboardClient visitor(String name) {
+    return DashboardClient.of(
+        node.system(), new TidemarkDashboard(node.system()).routes(name, false));
   }
 
   @BeforeAll
@@ -139,8 +140,12 @@ class DashboardApiTest {
   void the_management_port_is_read_only_and_serves_no_foreign_name() throws Exception {
     AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
 
-    assertEquals(200, new Visitor(PORT).send("GET", "status").statusCode());
-    assertTrue(new Visitor(PORT).send("DELETE", ORDERS + "&before=1").body().contains("read-only"));
+    assertEquals(200, new DashboardClient(PORT).send("GET", "status").statusCode());
+    assertTrue(
+        new DashboardClient(PORT)
+            .send("DELETE", ORDERS + "&before=1")
+            .body()
+            .contains("read-only"));
     try (Socket socket = new Socket("127.0.0.1", PORT)) {
       socket
           .getOutputStream()

@@ -27,8 +27,9 @@ class LargeClusterTest {
   @Test
   void the_dashboard_shows_3000_partitions_and_500_groups() throws Exception {
     List.of(2, 3).forEach(id -> new TidemarkDashboard(TIDEMARK.node(id)));
-    Visitor visitor =
-        Visitor.of(TIDEMARK.node(1), new TidemarkDashboard(TIDEMARK.node(1)).routes("", true));
+    DashboardClient visitor =
+        DashboardClient.of(
+            TIDEMARK.node(1), new TidemarkDashboard(TIDEMARK.node(1)).routes("", true));
     for (int topic = 0; topic < 10; topic++) {
       TIDEMARK
           .client()

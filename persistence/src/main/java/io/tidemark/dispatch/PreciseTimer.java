@@ -30,7 +30,7 @@ public final class PreciseTimer<T> {
    *
    * @param nanos the delay; zero or less sends the message immediately
    */
-  public void tellIn(long nanos) {
+  public void scheduleIn(long nanos) {
     cancel();
     running = new CompletableFuture<>();
     running.thenAccept(

@@ -24,7 +24,7 @@ final class DirectoryWatch {
   }
 
   /** Call this several times a second. */
-  void lookAtSpace() {
+  void checkDiskSpace() {
     try {
       // A removed directory may have been replaced by another one.
       if (logs.isUsable()) {
@@ -36,7 +36,7 @@ final class DirectoryWatch {
   }
 
   /** Call this once a second. */
-  void lookAtDirectory() {
+  void checkDirectory() {
     if (directory.isGone() && logs.isUsable()) {
       String why =
           "Storage directory "
@@ -44,7 +44,7 @@ final class DirectoryWatch {
               + " was removed or replaced while it was in use; this node stores no more data. Restore"
               + " the directory, then restart this node.";
       LOG.error(why);
-      logs.giveUp(new IOException(why));
+      logs.markUnusable(new IOException(why));
     }
   }
 }

@@ -154,8 +154,8 @@ public final class SegmentSnapshotStore extends SnapshotStore {
             && key.timestamp() <= criteria.maxTimestamp();
   }
 
-  private List<Key> select(String persistenceId, Predicate<Key> wanted) throws IOException {
-    return files.list(persistenceId).stream().filter(wanted).toList();
+  private List<Key> select(String persistenceId, Predicate<Key> predicate) throws IOException {
+    return files.list(persistenceId).stream().filter(predicate).toList();
   }
 
   @Override
@@ -198,10 +198,10 @@ public final class SegmentSnapshotStore extends SnapshotStore {
     return delete(persistenceId, matching(criteria));
   }
 
-  private Future<Void> delete(String persistenceId, Predicate<Key> wanted) {
+  private Future<Void> delete(String persistenceId, Predicate<Key> predicate) {
     return now(
         () -> {
-          files.delete(persistenceId, select(persistenceId, wanted));
+          files.delete(persistenceId, select(persistenceId, predicate));
           return null;
         });
   }

@@ -25,8 +25,8 @@ import io.tidemark.journal.metrics.StorageCounters;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.log.EntrySource;
-import io.tidemark.log.LastStates;
 import io.tidemark.log.LogState;
+import io.tidemark.log.StoppedLogStates;
 import io.tidemark.settings.SettingNames;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ public final class Storage implements Extension {
       Config config = system.settings().config();
       StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
       Storage storage = new Storage(settings(config), counters);
-      LastStates lastStates = LastStates.get(system);
+      StoppedLogStates lastStates = StoppedLogStates.get(system);
       system.registerOnTermination(() -> storage.close(lastStates.all()));
       return storage;
     }
@@ -73,7 +73,7 @@ public final class Storage implements Extension {
   private final StorageDirectory directory;
   private final SegmentLogs logs;
   private final SnapshotFiles snapshots;
-  private final SetAside aside;
+  private final QuarantineDirectory quarantine;
   private final WriteBuffers buffers;
   private final ConcurrentMap<String, JournalWriters> writers = new ConcurrentHashMap<>();
   private final StorageThreads threads = StorageThreads.start();
@@ -87,7 +87,7 @@ public final class Storage implements Extension {
     this.settings = settings;
     this.counters = counters;
     this.directory = StorageDirectory.open(settings.directory(), settings.brokerId());
-    this.aside = new SetAside(directory.aside(), directory.snapshots());
+    this.quarantine = new QuarantineDirectory(directory.quarantine(), directory.snapshots());
     ScheduledExecutorService background = threads.background();
     try {
       Redo.all(directory.ahead(), directory.journal(), directory::lostFlushed);
@@ -107,8 +107,8 @@ public final class Storage implements Extension {
     StorageThreads.repeat(background, settings.flushInterval(), unforced::forceAll);
     StorageThreads.daemon("tidemark-scrub", () -> scrub.run(settings.scrubInterval())).start();
     DirectoryWatch watch = new DirectoryWatch(directory, logs, space);
-    StorageThreads.repeat(background, Duration.ofSeconds(1), watch::lookAtDirectory);
-    StorageThreads.repeat(threads.watching(), LOOK_AT_SPACE, watch::lookAtSpace);
+    StorageThreads.repeat(background, Duration.ofSeconds(1), watch::checkDirectory);
+    StorageThreads.repeat(threads.watching(), LOOK_AT_SPACE, watch::checkDiskSpace);
     StorageThreads.repeat(
         threads.watching(), settings.queue().maxWait().dividedBy(10), this::expire);
   }
@@ -208,21 +208,21 @@ public final class Storage implements Extension {
    * Use it only for a log that other replicas can restore, and after its actor has stopped. Blocks
    * on the disk.
    */
-  public void setAside(String persistenceId) throws IOException {
-    aside.take(logs.log(persistenceId));
+  public void quarantineLog(String persistenceId) throws IOException {
+    quarantine.take(logs.log(persistenceId));
     for (JournalWriters each : writers.values()) {
       each.all().forEach(it -> it.run(Executors.callable(it.commit()::retireAhead)));
     }
   }
 
   /** Deletes the damaged copy of a log that has been restored. Blocks on the disk. */
-  public void deleteAside(String persistenceId) throws IOException {
-    aside.delete(FolderNames.encode(persistenceId));
+  public void deleteQuarantined(String persistenceId) throws IOException {
+    quarantine.delete(FolderNames.encode(persistenceId));
   }
 
   /** The persistence IDs with a damaged log in the separate folder. */
-  public List<String> setAside() throws IOException {
-    return FolderNames.list(directory.aside());
+  public List<String> quarantineLog() throws IOException {
+    return FolderNames.list(directory.quarantine());
   }
 
   SegmentLogs logs() {

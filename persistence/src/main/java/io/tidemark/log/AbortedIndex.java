@@ -43,6 +43,6 @@ public record AbortedIndex(TreePVector<Entry> entries) {
   }
 
   private int firstFrom(long offset) {
-    return Search.first(entries, entry -> entry.markerOffset() >= offset);
+    return BinarySearch.first(entries, entry -> entry.markerOffset() >= offset);
   }
 }

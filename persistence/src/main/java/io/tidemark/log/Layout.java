@@ -7,8 +7,9 @@ package io.tidemark.log;
  *     truncation, it may still count some truncated batches of the last span
  * @param newest age of the records after the index's last point
  */
-record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
-  static final Layout EMPTY = new Layout(OffsetIndex.EMPTY, Cuts.NONE, 0, Newest.OF_NONE);
+record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestamp newest) {
+  static final Layout EMPTY =
+      new Layout(OffsetIndex.EMPTY, Truncations.NONE, 0, MaxTimestamp.OF_NONE);
 
   static final long SMALLEST_SPAN = 1 << 20;
 
@@ -27,7 +28,7 @@ record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
     return Math.max(SMALLEST_SPAN, Math.min(share, LARGEST_SPAN));
   }
 
-  Layout append(long baseOffset, long sequenceNr, int bytes, Newest records) {
+  Layout append(long baseOffset, long sequenceNr, int bytes, MaxTimestamp records) {
     boolean due =
         index.isEmpty()
             || endPosition - index.last().position() >= spanBytes()
@@ -52,7 +53,7 @@ record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
 
   Layout truncateFromEnd(long endOffset, long sequenceNr) {
     OffsetIndex kept = index.truncateFromEnd(endOffset);
-    Cuts cut = cuts.add(endOffset, sequenceNr);
+    Truncations cut = cuts.add(endOffset, sequenceNr);
     if (kept.size() == index.size()) {
       return new Layout(kept, cut, endPosition, newest);
     }
@@ -60,7 +61,7 @@ record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
         kept,
         cut,
         index.point(kept.size()).position(),
-        kept.isEmpty() ? Newest.OF_NONE : kept.last().newest());
+        kept.isEmpty() ? MaxTimestamp.OF_NONE : kept.last().newest());
   }
 
   Layout truncateFromStart(long startOffset) {
@@ -74,7 +75,10 @@ record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
   /** Drops all batches; positions continue from the old end. */
   Layout restart(long sequenceNr) {
     return new Layout(
-        OffsetIndex.EMPTY, Cuts.NONE.add(Long.MIN_VALUE, sequenceNr), endPosition, Newest.OF_NONE);
+        OffsetIndex.EMPTY,
+        Truncations.NONE.add(Long.MIN_VALUE, sequenceNr),
+        endPosition,
+        MaxTimestamp.OF_NONE);
   }
 
   /** Total size of the batches before the first one that is still needed. */
@@ -98,7 +102,7 @@ record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
       boolean isLast = isLast(expired);
       long behind = isLast ? endPosition : index.point(expired + 1).position();
       boolean tooMuch = retentionBytes >= 0 && endPosition - behind >= retentionBytes;
-      Newest records = isLast ? newest : index.point(expired).newest();
+      MaxTimestamp records = isLast ? newest : index.point(expired).newest();
       if (!tooMuch && records.agesFrom() >= oldestTimestamp) {
         break;
       }
@@ -138,7 +142,7 @@ record Layout(OffsetIndex index, Cuts cuts, long endPosition, Newest newest) {
    * is none.
    */
   long sequenceNrForTimestamp(long timestamp) {
-    int span = index.firstAsNewAs(timestamp);
+    int span = index.firstAtOrAfter(timestamp);
     if (span < index.size()) {
       return index.point(span).sequenceNr();
     }

@@ -93,7 +93,7 @@ public final class LeaderEpochs {
    * removes earlier epochs.
    */
   public LeaderEpochs truncateFromStart(long startOffset) {
-    int before = Search.first(entries, entry -> entry.startOffset() > startOffset);
+    int before = BinarySearch.first(entries, entry -> entry.startOffset() > startOffset);
     if (before == 0) {
       return this;
     }
@@ -114,14 +114,14 @@ public final class LeaderEpochs {
     if (epoch == latest()) {
       return new OffsetsForLeaderEpoch(epoch, logEndOffset);
     }
-    int next = Search.first(entries, entry -> entry.epoch() > epoch);
+    int next = BinarySearch.first(entries, entry -> entry.epoch() > epoch);
     int known = next == 0 ? epoch : entries.get(next - 1).epoch();
     return new OffsetsForLeaderEpoch(known, entries.get(next).startOffset());
   }
 
   /** The epoch of the record at {@code offset}, or −1 when it is unknown. */
   public int epochAt(long offset) {
-    int behind = Search.first(entries, entry -> entry.startOffset() > offset);
+    int behind = BinarySearch.first(entries, entry -> entry.startOffset() > offset);
     return behind == 0 ? -1 : entries.get(behind - 1).epoch();
   }
 

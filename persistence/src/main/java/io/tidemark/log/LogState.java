@@ -37,12 +37,20 @@ public record LogState(
     long bytes,
     LeaderEpochs epochs,
     ProducerStates producers,
-    QuorumPart quorum,
+    QuorumLogState quorum,
     Layout layout) {
 
   public static final LogState EMPTY =
       new LogState(
-          0, 0, 0, 0, 0, LeaderEpochs.EMPTY, ProducerStates.EMPTY, QuorumPart.NONE, Layout.EMPTY);
+          0,
+          0,
+          0,
+          0,
+          0,
+          LeaderEpochs.EMPTY,
+          ProducerStates.EMPTY,
+          QuorumLogState.NONE,
+          Layout.EMPTY);
 
   /** The vote of a quorum member. */
   public QuorumVote vote() {
@@ -166,7 +174,7 @@ public record LogState(
     } else if (event instanceof SnapshotInstalled installed) {
       LogSnapshot snapshot = installed.snapshot();
       long start = snapshot.endOffset();
-      QuorumPart part =
+      QuorumLogState part =
           quorum.with(VoterSets.of(snapshot.voters())).with(snapshot, snapshot.epoch());
       return restart(start, LeaderEpochs.EMPTY.assign(snapshot.epoch(), start), part, seq);
     } else if (event instanceof HighWatermarkCheckpointed checkpoint) {
@@ -181,7 +189,7 @@ public record LogState(
     throw new IllegalStateException("unknown event " + event);
   }
 
-  private LogState restart(long start, LeaderEpochs newEpochs, QuorumPart part, long seq) {
+  private LogState restart(long start, LeaderEpochs newEpochs, QuorumLogState part, long seq) {
     return new LogState(
         seq,
         start,
@@ -231,10 +239,10 @@ public record LogState(
       end = batch.nextOffset();
     }
     int size = event.batches().remaining();
-    Newest newest = Newest.of(batches, event.appendedAt());
+    MaxTimestamp newest = MaxTimestamp.of(batches, event.appendedAt());
     Layout newLayout = layout.append(batches.get(0).baseOffset(), seq, size, newest);
     long hw = Math.max(start, Math.min(event.highWatermark(), end));
-    QuorumPart newQuorum = quorum.with(newVoters.committed(hw));
+    QuorumLogState newQuorum = quorum.with(newVoters.committed(hw));
     return new LogState(
         seq, start, end, hw, bytes + size, newEpochs, newProducers, newQuorum, newLayout);
   }
@@ -278,7 +286,7 @@ public record LogState(
     return new LogState(seq, start, end, hw, bytes, newEpochs, producers, quorum, layout);
   }
 
-  private LogState with(long seq, QuorumPart newQuorum) {
+  private LogState with(long seq, QuorumLogState newQuorum) {
     return new LogState(
         seq, startOffset, endOffset, highWatermark, bytes, epochs, producers, newQuorum, layout);
   }

@@ -1,8 +1,8 @@
 package io.tidemark.log;
 
-import io.tidemark.log.Cuts.Cut;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.ProducerStates.Batch;
+import io.tidemark.log.Truncations.Cut;
 import io.tidemark.record.Fields;
 import io.tidemark.record.NewerVersionException;
 import java.nio.BufferUnderflowException;
@@ -41,7 +41,7 @@ final class LogStateCodec {
         + TransactionsCodec.sizeOf(state.transactions());
   }
 
-  private static int sizeOf(QuorumPart quorum) {
+  private static int sizeOf(QuorumLogState quorum) {
     int sets = 4;
     for (VoterSets.Entry set : quorum.voterSets().entries()) {
       sets += 8 + LogEventCodec.sizeOf(set.voters());
@@ -85,12 +85,12 @@ final class LogStateCodec {
     TransactionsCodec.put(out, state.transactions());
   }
 
-  private static void put(ByteBuffer out, Newest newest) {
+  private static void put(ByteBuffer out, MaxTimestamp newest) {
     out.putLong(newest.timestamp()).putLong(newest.agesFrom());
   }
 
-  private static Newest newest(ByteBuffer in) {
-    return new Newest(in.getLong(), in.getLong());
+  private static MaxTimestamp newest(ByteBuffer in) {
+    return new MaxTimestamp(in.getLong(), in.getLong());
   }
 
   private static void putBatches(ByteBuffer out, List<Batch> batches) {
@@ -152,14 +152,14 @@ final class LogStateCodec {
     return List.copyOf(batches);
   }
 
-  private static QuorumPart quorum(ByteBuffer in) {
+  private static QuorumLogState quorum(ByteBuffer in) {
     QuorumVote vote = LogEventCodec.getVote(in);
     List<VoterSets.Entry> sets = new ArrayList<>();
     for (int left = in.getInt(); left > 0; left--) {
       long offset = in.getLong();
       sets.add(new VoterSets.Entry(offset, LogEventCodec.getVoters(in)));
     }
-    return new QuorumPart(vote, new VoterSets(sets), LogSnapshot.get(in), in.getInt());
+    return new QuorumLogState(vote, new VoterSets(sets), LogSnapshot.get(in), in.getInt());
   }
 
   private static Layout layout(ByteBuffer in) {
@@ -171,6 +171,6 @@ final class LogStateCodec {
     for (int left = in.getInt(); left > 0; left--) {
       cuts.add(new Cut(in.getLong(), in.getLong()));
     }
-    return new Layout(index, new Cuts(cuts), in.getLong(), newest(in));
+    return new Layout(index, new Truncations(cuts), in.getLong(), newest(in));
   }
 }

@@ -21,7 +21,8 @@ final class OffsetIndex {
    * @param newestSoFar the latest timestamp in this span and all earlier ones. It never decreases,
    *     which allows a binary search
    */
-  record Point(long offset, long sequenceNr, long position, Newest newest, long newestSoFar) {}
+  record Point(
+      long offset, long sequenceNr, long position, MaxTimestamp newest, long newestSoFar) {}
 
   static final OffsetIndex EMPTY = new OffsetIndex(TreePVector.empty());
 
@@ -52,18 +53,18 @@ final class OffsetIndex {
    *
    * @param newestBefore age of the records in the previous span
    */
-  OffsetIndex add(long offset, long sequenceNr, long position, Newest newestBefore) {
+  OffsetIndex add(long offset, long sequenceNr, long position, MaxTimestamp newestBefore) {
     PVector<Point> ended = isEmpty() ? points : with(points, size() - 1, newestBefore);
-    return new OffsetIndex(ended).plus(offset, sequenceNr, position, Newest.OF_NONE);
+    return new OffsetIndex(ended).plus(offset, sequenceNr, position, MaxTimestamp.OF_NONE);
   }
 
   /** Adds a point that was read from a snapshot. */
-  OffsetIndex plus(long offset, long sequenceNr, long position, Newest newest) {
+  OffsetIndex plus(long offset, long sequenceNr, long position, MaxTimestamp newest) {
     Point point = new Point(offset, sequenceNr, position, newest, Long.MIN_VALUE);
     return new OffsetIndex(with(points.plus(point), size(), newest));
   }
 
-  private static PVector<Point> with(PVector<Point> points, int i, Newest newest) {
+  private static PVector<Point> with(PVector<Point> points, int i, MaxTimestamp newest) {
     Point point = points.get(i);
     long before = i == 0 ? Long.MIN_VALUE : points.get(i - 1).newestSoFar();
     long soFar = Math.max(before, newest.timestamp());
@@ -102,15 +103,15 @@ final class OffsetIndex {
 
   /** The span that contains an offset; −1 when the log begins after it. */
   int indexOf(long offset) {
-    return Search.first(points, point -> point.offset() > offset) - 1;
+    return BinarySearch.first(points, point -> point.offset() > offset) - 1;
   }
 
   /**
    * The first span with a record of this timestamp or a later one; the number of spans when there
    * is none.
    */
-  int firstAsNewAs(long timestamp) {
-    return Search.first(points, point -> point.newestSoFar() >= timestamp);
+  int firstAtOrAfter(long timestamp) {
+    return BinarySearch.first(points, point -> point.newestSoFar() >= timestamp);
   }
 
   @Override

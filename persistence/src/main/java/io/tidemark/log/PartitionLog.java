@@ -52,9 +52,9 @@ public final class PartitionLog
    * Retries a snapshot that could not be stored. Without a snapshot no event can be deleted, so a
    * full disk would stay full.
    */
-  private record SaveAgain() implements Command {}
+  private record RetrySnapshot() implements Command {}
 
-  private record SavedAgain(LogState state, Throwable failure) implements Command {}
+  private record SnapshotRetried(LogState state, Throwable failure) implements Command {}
 
   private record ErasureEnded(Throwable failure) implements Command {}
 
@@ -84,7 +84,7 @@ public final class PartitionLog
    */
   static final long SNAPSHOT_INTERVAL_BYTES = 64L << 20;
 
-  private static final BackoffSupervisorStrategy TELL_OWNER =
+  private static final BackoffSupervisorStrategy NOTIFY_OWNER =
       SupervisorStrategy.restartWithBackoff(Duration.ofMillis(1), Duration.ofMillis(1), 0)
           .withMaxRestarts(0)
           .withLoggingEnabled(false);
@@ -137,7 +137,7 @@ public final class PartitionLog
   @SuppressWarnings("unchecked")
   public Behavior<Command> apply(TypedActorContext<Command> typed) {
     return (Behavior<Command>)
-        createEventSourcedBehavior().withEventPublishing(false).onPersistFailure(TELL_OWNER);
+        createEventSourcedBehavior().withEventPublishing(false).onPersistFailure(NOTIFY_OWNER);
   }
 
   @Override
@@ -180,12 +180,12 @@ public final class PartitionLog
               return Effect().persist(new LogRestarted(0));
             })
         .onCommand(
-            SaveAgain.class,
-            command -> Effect().none().thenRun((LogState state) -> saveAgain(state)))
+            RetrySnapshot.class,
+            command -> Effect().none().thenRun((LogState state) -> retrySnapshot(state)))
         .onCommand(
-            SavedAgain.class,
+            SnapshotRetried.class,
             command ->
-                Effect().none().thenRun(() -> savedAgain(command.state(), command.failure())))
+                Effect().none().thenRun(() -> snapshotRetried(command.state(), command.failure())))
         .onCommand(
             ErasureEnded.class,
             command ->
@@ -220,13 +220,13 @@ public final class PartitionLog
           "log of [%s] has only %d of %d events, because deleted events were needed to recover; the broker restores it as soon as another replica is in sync"
               .formatted(persistenceId().id(), state.sequenceNr(), last));
     }
-    LastStates.get(context.getSystem()).started(persistenceId().id());
+    StoppedLogStates.get(context.getSystem()).started(persistenceId().id());
     owner.tell(new Recovered(state));
   }
 
   private void stopped(LogState state) {
     if (!erasing) {
-      LastStates.get(context.getSystem()).stopped(persistenceId().id(), state);
+      StoppedLogStates.get(context.getSystem()).stopped(persistenceId().id(), state);
     }
   }
 
@@ -247,18 +247,19 @@ public final class PartitionLog
               "cannot store a snapshot of [{}], so its deleted records still use disk space; retrying every second: {}",
               persistenceId().id(),
               signal.failure().toString());
-      context.scheduleOnce(AGAIN, context.getSelf(), new SaveAgain());
+      context.scheduleOnce(AGAIN, context.getSelf(), new RetrySnapshot());
     }
   }
 
-  private void saveAgain(LogState state) {
-    SnapshotAgain.save(state, persistenceId().id(), snapshotStore, context.getSystem())
-        .whenComplete((saved, failure) -> context.getSelf().tell(new SavedAgain(state, failure)));
+  private void retrySnapshot(LogState state) {
+    SnapshotRetry.save(state, persistenceId().id(), snapshotStore, context.getSystem())
+        .whenComplete(
+            (saved, failure) -> context.getSelf().tell(new SnapshotRetried(state, failure)));
   }
 
-  private void savedAgain(LogState state, Throwable failure) {
+  private void snapshotRetried(LogState state, Throwable failure) {
     if (failure != null) {
-      context.scheduleOnce(AGAIN, context.getSelf(), new SaveAgain());
+      context.scheduleOnce(AGAIN, context.getSelf(), new RetrySnapshot());
     } else {
       savingAgain = false;
       snapshotTaken(state.sequenceNr(), state);

@@ -104,7 +104,7 @@ public record Transactions(
 
   private Transactions end(TransactionMarker marker, long offset, long highWatermark) {
     long id = marker.producerId();
-    int committed = Search.first(recent, each -> each.offset() >= highWatermark);
+    int committed = BinarySearch.first(recent, each -> each.offset() >= highWatermark);
     List<Ended> kept = new ArrayList<>(recent.subList(committed, recent.size()));
     kept.add(new Ended(id, offset, openOf(id), markerOf(id)));
     PMap<Long, Open> stillOpen = open.minus(id);
@@ -135,7 +135,7 @@ public record Transactions(
   Transactions truncateFromEnd(long endOffset) {
     PMap<Long, Open> reopened = open;
     PMap<Long, Marker> last = markers;
-    int kept = Search.first(recent, each -> each.offset() >= endOffset);
+    int kept = BinarySearch.first(recent, each -> each.offset() >= endOffset);
     for (int i = recent.size() - 1; i >= kept; i--) {
       Ended undone = recent.get(i);
       long id = undone.producerId();

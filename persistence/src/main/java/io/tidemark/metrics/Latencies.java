@@ -84,11 +84,11 @@ public final class Latencies {
     if (!(percentile > 0 && percentile <= 100)) {
       throw new IllegalArgumentException("percentile " + percentile + "; allowed: above 0 to 100");
     }
-    long wanted = (long) Math.ceil(count * percentile / 100);
+    long rank = (long) Math.ceil(count * percentile / 100);
     long seen = 0;
     for (int bucket = 0; bucket < counts.length; bucket++) {
       seen += counts[bucket];
-      if (seen >= wanted && seen > 0) {
+      if (seen >= rank && seen > 0) {
         return Math.min(upperBound(bucket), maxNanos);
       }
     }

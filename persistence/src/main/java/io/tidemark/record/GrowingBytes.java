@@ -82,7 +82,7 @@ final class GrowingBytes extends OutputStream {
    * Returns the header space and the written bytes as an array that is never written again. Copies
    * them only if a large part of the array is unused.
    */
-  ByteBuffer giveAway() {
+  ByteBuffer detachBuffer() {
     int bytes = size;
     byte[] whole = array;
     clear();

@@ -141,7 +141,7 @@ public final class RecordBatchBuilder {
     if (count == 0) {
       throw new IllegalStateException("cannot build a batch without records");
     }
-    ByteBuffer batch = pack().giveAway();
+    ByteBuffer batch = pack().detachBuffer();
     int size = batch.limit();
     batch
         .putLong(baseOffset)

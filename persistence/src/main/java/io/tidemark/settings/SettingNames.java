@@ -66,9 +66,9 @@ public final class SettingNames {
       boolean isKnown =
           known.contains(path.replaceFirst("\\.\\d+$", ""))
               || isOfPlugin(path, reference)
-              || System.getProperty(path) != null && meant(path, known).isEmpty();
+              || System.getProperty(path) != null && closestMatch(path, known).isEmpty();
       if (!isKnown) {
-        slips.add(path + " is not a setting" + meant(path, known));
+        slips.add(path + " is not a setting" + closestMatch(path, known));
       }
     }
     if (!slips.isEmpty()) {
@@ -90,7 +90,7 @@ public final class SettingNames {
     return false;
   }
 
-  private static String meant(String path, Set<String> known) {
+  private static String closestMatch(String path, Set<String> known) {
     String nearest = null;
     int least = NEAR;
     for (String candidate : known) {

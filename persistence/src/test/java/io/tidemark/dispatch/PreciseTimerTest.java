@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class PreciseTimerTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long LATER = TimeUnit.MILLISECONDS.toNanos(300);
 
   private final ActorTestKit kit = ActorTestKit.create();
@@ -26,14 +26,14 @@ class PreciseTimerTest {
       TestProbe<String> actor = kit.createTestProbe();
       PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "due");
       long start = System.nanoTime();
-      timer.tellIn(LATER);
-      timer.tellIn(0);
+      timer.scheduleIn(LATER);
+      timer.scheduleIn(0);
       // On a busy machine the first may come before the second is set; then this says nothing.
       inTime = System.nanoTime() - start < LATER;
-      new PreciseTimer<>(actor.getRef(), "end").tellIn(LATER);
+      new PreciseTimer<>(actor.getRef(), "end").scheduleIn(LATER);
 
-      assertEquals("due", actor.receiveMessage(PATIENCE));
-      String next = actor.receiveMessage(PATIENCE);
+      assertEquals("due", actor.receiveMessage(TIMEOUT));
+      String next = actor.receiveMessage(TIMEOUT);
       if (inTime) {
         assertEquals("end", next);
       }
@@ -44,14 +44,14 @@ class PreciseTimerTest {
   void one_that_is_cancelled_tells_nothing_and_may_be_set_again() {
     TestProbe<String> actor = kit.createTestProbe();
     PreciseTimer<String> cancelled = new PreciseTimer<>(actor.getRef(), "cancelled");
-    cancelled.tellIn(TimeUnit.HOURS.toNanos(1));
+    cancelled.scheduleIn(TimeUnit.HOURS.toNanos(1));
     cancelled.cancel();
     PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "due");
     timer.cancel();
-    timer.tellIn(1);
+    timer.scheduleIn(1);
 
-    assertEquals("due", actor.receiveMessage(PATIENCE));
-    timer.tellIn(1);
-    assertEquals("due", actor.receiveMessage(PATIENCE));
+    assertEquals("due", actor.receiveMessage(TIMEOUT));
+    timer.scheduleIn(1);
+    assertEquals("due", actor.receiveMessage(TIMEOUT));
   }
 }

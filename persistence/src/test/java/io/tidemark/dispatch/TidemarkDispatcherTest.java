@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Actors on the dispatcher that {@code reference.conf} describes. */
 class TidemarkDispatcherTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static ActorTestKit kit;
 
@@ -61,7 +61,7 @@ class TidemarkDispatcherTest {
 
     // A machine that is busy elsewhere uses up the time that a thread has for it.
     end.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           Trampoline.run(() -> first.tell(new Message(0, 0, List.of())));
           assertEquals(
@@ -86,7 +86,7 @@ class TidemarkDispatcherTest {
         });
 
     int[] next = new int[senders];
-    for (Message message : end.receiveSeveralMessages(senders * messages, PATIENCE)) {
+    for (Message message : end.receiveSeveralMessages(senders * messages, TIMEOUT)) {
       assertEquals(next[message.sender()]++, message.number());
     }
   }

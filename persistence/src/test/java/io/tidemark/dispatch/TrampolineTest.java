@@ -112,7 +112,7 @@ class TrampolineTest {
   void a_task_that_fails_is_told_to_the_thread_s_handler_and_the_others_are_done()
       throws InterruptedException {
     Error error = new Error("fatal");
-    List<Throwable> told = new ArrayList<>();
+    List<Throwable> reported = new ArrayList<>();
     Thread thread =
         new Thread(
             () ->
@@ -125,11 +125,11 @@ class TrampolineTest {
                           pool::add);
                       offer("next");
                     }));
-    thread.setUncaughtExceptionHandler((where, failure) -> told.add(failure));
+    thread.setUncaughtExceptionHandler((where, failure) -> reported.add(failure));
     thread.start();
     thread.join();
 
-    assertEquals(List.of(error), told);
+    assertEquals(List.of(error), reported);
     assertEquals(List.of("next"), done);
   }
 }

@@ -130,11 +130,11 @@ final class CrashWriter {
     @Override
     public SignalHandler<Long> signalHandler() {
       return newSignalHandlerBuilder()
-          .onSignal(RecoveryCompleted.instance(), state -> say("recovered " + state))
+          .onSignal(RecoveryCompleted.instance(), state -> printLine("recovered " + state))
           .build();
     }
 
-    private void say(String what) {
+    private void printLine(String what) {
       System.out.println(writer.id + " " + lastSequenceNumber(context) + " " + what);
       context.getSelf().tell(Next.WRITE);
     }
@@ -151,7 +151,7 @@ final class CrashWriter {
                     LongStream.range(first, first + writer.atOnce(first))
                         .mapToObj(it -> writer.event(seed, it))
                         .toList();
-                return Effect().persist(events).thenRun(() -> say("ok"));
+                return Effect().persist(events).thenRun(() -> printLine("ok"));
               })
           .build();
     }

@@ -24,7 +24,7 @@ class FaultyDiskTest {
   private static final int ROUNDS = Integer.getInteger("tidemark.faulty-disk.rounds", 25);
   private static final long SEED = Long.getLong("tidemark.faulty-disk.seed", System.nanoTime());
 
-  private interface Trouble {
+  private interface DiskFault {
     void begin(SimulatedDisk disk, Random random);
   }
 
@@ -65,7 +65,7 @@ class FaultyDiskTest {
   }
 
   /** The more operations there are of a kind, the rarer one fails. */
-  private static Trouble errors(Set<Op> failing) {
+  private static DiskFault errors(Set<Op> failing) {
     return (disk, random) -> {
       int every = 1 + random.nextInt(40);
       disk.faults(
@@ -77,18 +77,18 @@ class FaultyDiskTest {
     };
   }
 
-  private static void run(Trouble trouble) {
+  private static void run(DiskFault diskFault) {
     for (int round = 0; round < ROUNDS; round++) {
       String context = "seed " + SEED + " round " + round;
       try {
-        lives(trouble, new Random(SEED + round), context);
+        lives(diskFault, new Random(SEED + round), context);
       } catch (IOException | RuntimeException e) {
         throw new AssertionError(context, e);
       }
     }
   }
 
-  private static void lives(Trouble trouble, Random random, String context) throws IOException {
+  private static void lives(DiskFault diskFault, Random random, String context) throws IOException {
     SimulatedStorage storage = new SimulatedStorage(new SimulatedDisk(), random, context);
     storage.open();
     for (int life = 0; life < 3; life++) {
@@ -96,7 +96,7 @@ class FaultyDiskTest {
       for (int i = random.nextInt(30); i > 0; i--) {
         storage.step();
       }
-      trouble.begin(storage.disk(), random);
+      diskFault.begin(storage.disk(), random);
       for (int i = random.nextInt(30); i > 0; i--) {
         storage.step();
       }
@@ -112,16 +112,16 @@ class FaultyDiskTest {
       SimulatedDisk left =
           powerLoss ? storage.disk().afterPowerLoss(random::nextInt) : storage.disk();
       storage.restartOn(left, powerLoss);
-      openInTrouble(storage, trouble, random);
+      openWithFaults(storage, diskFault, random);
     }
     storage.openAll();
     storage.restartOn(storage.disk(), false);
   }
 
   /** A start that fails says so, and the next one succeeds when the disk is well. */
-  private static void openInTrouble(SimulatedStorage storage, Trouble trouble, Random random)
+  private static void openWithFaults(SimulatedStorage storage, DiskFault diskFault, Random random)
       throws IOException {
-    trouble.begin(storage.disk(), random);
+    diskFault.begin(storage.disk(), random);
     try {
       storage.open();
     } catch (StorageException e) {

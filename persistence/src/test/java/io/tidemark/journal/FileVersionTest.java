@@ -33,7 +33,7 @@ public class FileVersionTest {
     Files.write(file, bytes.putInt(crcAt, (int) crc.getValue()).array());
   }
 
-  private static void assertToldAsNewer(Executable reading) {
+  private static void assertReportedAsNewer(Executable reading) {
     Exception refusal = assertThrows(NewerVersionException.class, reading);
 
     assertTrue(refusal.getMessage().contains("version 2"), refusal.getMessage());
@@ -48,7 +48,7 @@ public class FileVersionTest {
 
     fixture.restart();
 
-    assertToldAsNewer(() -> fixture.log("a").recover());
+    assertReportedAsNewer(() -> fixture.log("a").recover());
   }
 
   @Test
@@ -56,7 +56,7 @@ public class FileVersionTest {
     new LogMarks(1, 2, 3, 4).write(directory);
     makeNewer(directory.resolve(LogMarks.FILE), 36, 36);
 
-    assertToldAsNewer(() -> LogMarks.read("a", directory));
+    assertReportedAsNewer(() -> LogMarks.read("a", directory));
   }
 
   @Test
@@ -67,6 +67,6 @@ public class FileVersionTest {
     Path file = snapshots.file("a", key);
     makeNewer(file, 36, (int) Files.size(file));
 
-    assertToldAsNewer(() -> snapshots.load("a", key));
+    assertReportedAsNewer(() -> snapshots.load("a", key));
   }
 }

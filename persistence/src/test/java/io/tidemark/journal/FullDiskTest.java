@@ -26,11 +26,11 @@ class FullDiskTest {
   @Test
   void the_actor_stops_and_goes_on_when_there_is_room_again() throws Exception {
     try (TinyDisk disk = new TinyDisk(parent, 1)) {
-      fillAndGoOn(disk);
+      fillAndResume(disk);
     }
   }
 
-  private static void fillAndGoOn(TinyDisk disk) throws IOException {
+  private static void fillAndResume(TinyDisk disk) throws IOException {
     Path folder = disk.root().resolve("data/journal/a");
     ActorTestKit kit =
         ActorTestKit.create(

@@ -52,7 +52,7 @@ class PowerLossTest {
     int exhausted = 0;
     for (int changes = 0; changes < CHANGES; changes++) {
       String context = "seed " + SEED + " changes " + changes + " loss ";
-      EveryChoice choices = new EveryChoice();
+      ExhaustiveChoices choices = new ExhaustiveChoices();
       boolean more = choices.next();
       for (int i = 0; i < LOSSES && more; i++) {
         shortLife(changes, choices, context + choices);

@@ -103,23 +103,23 @@ class StorageCountersTest {
 
   @Test
   void recoveries_and_segments_are_counted_and_passed_on() {
-    List<String> told = new ArrayList<>();
+    List<String> reported = new ArrayList<>();
     StorageCounters counters =
         new StorageCounters(
             new StorageMetrics() {
               @Override
               public void committed(int entries, long bytes, long forceNanos) {
-                told.add(entries + " entries " + bytes + " bytes " + forceNanos + " ns");
+                reported.add(entries + " entries " + bytes + " bytes " + forceNanos + " ns");
               }
 
               @Override
               public void recovered(String persistenceId, long nanos, long bytesScanned) {
-                told.add(persistenceId + " " + nanos + " ns " + bytesScanned + " bytes");
+                reported.add(persistenceId + " " + nanos + " ns " + bytesScanned + " bytes");
               }
 
               @Override
               public void segments(int delta) {
-                told.add("segments " + delta);
+                reported.add("segments " + delta);
               }
             });
 
@@ -129,7 +129,8 @@ class StorageCountersTest {
     counters.committed(1, 2, 3);
 
     assertEquals(
-        List.of("a 5 ns 1000 bytes", "segments 3", "segments -1", "1 entries 2 bytes 3 ns"), told);
+        List.of("a 5 ns 1000 bytes", "segments 3", "segments -1", "1 entries 2 bytes 3 ns"),
+        reported);
     StorageCounters.Snapshot seen = counters.snapshot();
     assertEquals(1, seen.recoveries());
     assertEquals(5, seen.recoveryNanos());

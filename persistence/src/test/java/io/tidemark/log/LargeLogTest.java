@@ -22,7 +22,7 @@ class LargeLogTest {
   private static final long DAY = 86_400_000;
 
   private static Layout append(Layout layout, long offset, long timestamp) {
-    return layout.append(offset, offset + 1, BATCH, new Newest(timestamp, timestamp));
+    return layout.append(offset, offset + 1, BATCH, new MaxTimestamp(timestamp, timestamp));
   }
 
   private static Layout grown(long bytes) {
@@ -42,7 +42,7 @@ class LargeLogTest {
         end * BATCH,
         LeaderEpochs.EMPTY,
         ProducerStates.EMPTY,
-        QuorumPart.NONE,
+        QuorumLogState.NONE,
         layout);
   }
 
@@ -146,9 +146,9 @@ class LargeLogTest {
   @Test
   void a_span_that_is_far_too_large_is_read_and_expires_like_others() throws IOException {
     long huge = 40 * GIB / BATCH;
-    Layout layout = new Layout(OffsetIndex.EMPTY, Cuts.NONE, 0, Newest.OF_NONE);
-    layout = layout.append(0, 1, BATCH, new Newest(0, 0));
-    layout = new Layout(layout.index(), Cuts.NONE, 40 * GIB, layout.newest());
+    Layout layout = new Layout(OffsetIndex.EMPTY, Truncations.NONE, 0, MaxTimestamp.OF_NONE);
+    layout = layout.append(0, 1, BATCH, new MaxTimestamp(0, 0));
+    layout = new Layout(layout.index(), Truncations.NONE, 40 * GIB, layout.newest());
     for (long i = huge; i < 2 * huge; i++) {
       layout = append(layout, i, i);
     }

@@ -34,7 +34,7 @@ class LogStatePropertiesTest {
     CUT,
     ADVANCE_START,
     CHECKPOINT,
-    RESTART_ANEW,
+    RESTART_EMPTY,
     RECOVER
   }
 
@@ -66,7 +66,7 @@ class LogStatePropertiesTest {
           highWatermark += (end - highWatermark) * (a % 4) / 4;
           log.add(new HighWatermarkCheckpointed(highWatermark));
         }
-        case RESTART_ANEW -> {
+        case RESTART_EMPTY -> {
           if (a == 0) {
             end += b;
             start = end;
@@ -136,7 +136,7 @@ class LogStatePropertiesTest {
                 Tuple.of(3, Kind.CUT),
                 Tuple.of(1, Kind.ADVANCE_START),
                 Tuple.of(2, Kind.CHECKPOINT),
-                Tuple.of(1, Kind.RESTART_ANEW),
+                Tuple.of(1, Kind.RESTART_EMPTY),
                 Tuple.of(1, Kind.RECOVER)),
             Arbitraries.integers().between(0, 9),
             Arbitraries.integers().between(0, 9))

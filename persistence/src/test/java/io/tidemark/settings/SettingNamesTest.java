@@ -25,12 +25,13 @@ class SettingNamesTest {
         "tidemark.broker.idd | tidemark.broker.id",
         "tidemark.journal.os.flush-polici | tidemark.journal.os.flush-policy"
       })
-  void a_slip_is_told_with_what_was_meant(String slip, String meant) {
+  void a_slip_is_told_with_what_was_meant(String slip, String closestMatch) {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class, () -> SettingNames.check(config(slip + " = 1")));
 
-    assertEquals(slip + " is not a setting; did you mean " + meant + "?", refused.getMessage());
+    assertEquals(
+        slip + " is not a setting; did you mean " + closestMatch + "?", refused.getMessage());
   }
 
   @Test

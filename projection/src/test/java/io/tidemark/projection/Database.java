@@ -18,7 +18,7 @@ import org.h2.jdbcx.JdbcConnectionPool;
 
 /** A database in memory, for a test's read model and for the offsets of its projections. */
 final class Database implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
   private static final long PAUSE_MILLIS = 10;
 
   private final JdbcConnectionPool pool =
@@ -77,7 +77,7 @@ final class Database implements AutoCloseable {
 
   /** Asks again until it holds. */
   List<String> await(String query, Predicate<List<String>> condition) throws Exception {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     List<String> rows = rows(query);
     while (!condition.test(rows)) {
       if (System.nanoTime() > until) {
@@ -90,7 +90,7 @@ final class Database implements AutoCloseable {
   }
 
   static <T> T await(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override

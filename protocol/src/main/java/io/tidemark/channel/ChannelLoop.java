@@ -1,7 +1,7 @@
 package io.tidemark.channel;
 
 import io.tidemark.dispatch.Trampoline;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
@@ -40,7 +40,8 @@ final class ChannelLoop implements AutoCloseable {
     }
   }
 
-  private final RareLog errors = new RareLog(LoggerFactory.getLogger(ChannelLoop.class));
+  private final RateLimitedLogger errors =
+      new RateLimitedLogger(LoggerFactory.getLogger(ChannelLoop.class));
   private final Selector selector;
   private final Thread thread;
 

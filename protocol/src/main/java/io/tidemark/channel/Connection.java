@@ -72,7 +72,7 @@ public final class Connection implements ChannelLoop.Selectable {
 
   private SelectionKey key;
   private Runnable cancelDeadline;
-  private volatile long heardAt;
+  private volatile long lastReceivedAt;
   private volatile boolean connected;
   private volatile boolean refused;
 
@@ -193,7 +193,7 @@ public final class Connection implements ChannelLoop.Selectable {
       if (selected.isWritable()) {
         // Before another thread may write, because that thread may need this interest again.
         interest(0, SelectionKey.OP_WRITE);
-        if (!outbox.goOn()) {
+        if (!outbox.resume()) {
           interest(SelectionKey.OP_WRITE, 0);
         }
       }
@@ -218,7 +218,7 @@ public final class Connection implements ChannelLoop.Selectable {
     boolean more = true;
     for (int i = 0; more && i < MAX_READS; i++) {
       long wait = Math.min(handler.waitNanos(now), SILENCE_NANOS);
-      heardAt = now + wait;
+      lastReceivedAt = now + wait;
       if (wait > 0) {
         interest(0, SelectionKey.OP_READ);
         loop.schedule(wait, () -> interest(SelectionKey.OP_READ, 0));
@@ -260,7 +260,7 @@ public final class Connection implements ChannelLoop.Selectable {
     if (servingLoop == null || handler instanceof Unframed) {
       return;
     }
-    if (now - heardAt > SILENCE_NANOS) {
+    if (now - lastReceivedAt > SILENCE_NANOS) {
       close("no data received for " + SILENCE_NANOS / 1_000_000_000 + " s");
     } else {
       send(Frames.ping());

@@ -9,7 +9,7 @@ import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import io.tidemark.security.SecuritySettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,7 +39,8 @@ public final class Connections implements Extension {
    */
   public record Target(Port port, InetSocketAddress address, String node) {}
 
-  private final RareLog log = new RareLog(LoggerFactory.getLogger(Connections.class));
+  private final RateLimitedLogger log =
+      new RateLimitedLogger(LoggerFactory.getLogger(Connections.class));
   private final ExtendedActorSystem classic;
   private final Config config;
   private final Address self;
@@ -99,7 +100,7 @@ public final class Connections implements Extension {
         port.toString(),
         new InetSocketAddress(host(), port.number(config)),
         port.setting(),
-        ListenerGreeting.protocol(own, port));
+        ServerHandshake.protocol(own, port));
   }
 
   Listener listen(
@@ -148,7 +149,7 @@ public final class Connections implements Extension {
                     () ->
                         "Connection to the %s port at %s: %s; it is retried"
                             .formatted(target.port(), target.address(), fault)));
-    CallerGreeting greeting = new CallerGreeting(connection, own, target, opened);
+    ClientHandshake greeting = new ClientHandshake(connection, own, target, opened);
     // If the loop ends before it runs the task, it closes the socket.
     connection.join(greeter);
     greeter.schedule(0, () -> connection.greet(greeting, target.address()));

@@ -72,7 +72,7 @@ public final class DataChannels implements Extension, MessageSender {
 
   private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
   private final Map<Address, Route> routes = new ConcurrentHashMap<>();
-  private final Askers askers = new Askers();
+  private final ReplyFilter replyFilter = new ReplyFilter();
   private volatile Admission admission = (sender, to, request) -> false;
   private int port;
 
@@ -87,14 +87,14 @@ public final class DataChannels implements Extension, MessageSender {
     this.resolver = ActorRefResolver.get(system);
     this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
     this.self = system.address();
-    this.connections = self.hasGlobalScope() && isWanted(config) ? Connections.get(system) : null;
+    this.connections = self.hasGlobalScope() && isEnabled(config) ? Connections.get(system) : null;
     this.maxFrameBytes = frameBytes(config);
     if (connections != null) {
-      askers.expireOn(connections.dataLoop());
+      replyFilter.expireOn(connections.dataLoop());
     }
   }
 
-  static boolean isWanted(Config config) {
+  static boolean isEnabled(Config config) {
     String artery = "akka.remote.artery.";
     return isOn(config)
         && config.getString(artery + "transport").endsWith("tcp")
@@ -128,7 +128,7 @@ public final class DataChannels implements Extension, MessageSender {
   public static int largestMessage(Config config) {
     boolean hasLargeStream =
         !config.getStringList("akka.remote.artery.large-message-destinations").isEmpty();
-    return isWanted(config) || hasLargeStream
+    return isEnabled(config) || hasLargeStream
         ? frameBytes(config)
         : (int) Math.min(Integer.MAX_VALUE, config.getBytes(FRAME));
   }
@@ -167,7 +167,7 @@ public final class DataChannels implements Extension, MessageSender {
     if (known == null || known.port() != port) {
       routes.put(node, new Route(port, new AtomicLong(System.nanoTime())));
     }
-    connectAgain(node);
+    reconnect(node);
   }
 
   /**
@@ -179,11 +179,11 @@ public final class DataChannels implements Extension, MessageSender {
     Address node = to.path().address();
     if (connections != null && message instanceof Data data && node.hasGlobalScope()) {
       if (data instanceof ReplicaMessage.Ask ask) {
-        askers.add(ask.replyTo(), node);
+        replyFilter.add(ask.replyTo(), node);
       }
       NodeConnection connection = open.get(node);
       if (connection == null) {
-        connectAgain(node);
+        reconnect(node);
       } else if (connection.send(to, data)) {
         return;
       }
@@ -191,7 +191,7 @@ public final class DataChannels implements Extension, MessageSender {
     to.tell(message);
   }
 
-  private void connectAgain(Address node) {
+  private void reconnect(Address node) {
     Route route = routes.get(node);
     long now = System.nanoTime();
     if (route == null || open.containsKey(node)) {
@@ -235,7 +235,7 @@ public final class DataChannels implements Extension, MessageSender {
         message instanceof ReplicaMessage.Ask ask
             ? ask.replyTo().path().address().equals(peer)
                 && admission.admits(peer, to, ask.request())
-            : askers.contains(to, peer);
+            : replyFilter.contains(to, peer);
     if (isExpected) {
       to.tell(message);
     }

@@ -1,7 +1,7 @@
 package io.tidemark.channel;
 
 import io.tidemark.security.ConnectionLimits;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
@@ -31,7 +31,8 @@ public final class Listener implements ChannelLoop.Selectable {
       Function<InetSocketAddress, TlsSession> tls,
       BiFunction<Connection, Consumer<String>, Connection.Handler> greeting) {}
 
-  private final RareLog log = new RareLog(LoggerFactory.getLogger(Listener.class));
+  private final RateLimitedLogger log =
+      new RateLimitedLogger(LoggerFactory.getLogger(Listener.class));
   private final String port;
   private final ChannelLoop loop;
   private final Protocol protocol;

@@ -58,7 +58,7 @@ final class NodeConnection implements Connection.Handler {
   @Override
   public void received(byte kind, ByteBuffer body) {
     if (kind == Frames.REF) {
-      refs.heard(body);
+      refs.received(body);
     } else {
       receiver.accept(refs.get(body), WireMessages.read(kind, body, refs));
     }

@@ -98,7 +98,7 @@ final class Outbox {
    * Writes the waiting data, unless another thread is doing so.
    *
    * @return false when the socket is full, or this call has taken long; the caller then keeps the
-   *     turn until {@link #goOn}
+   *     turn until {@link #resume}
    */
   boolean flush() throws IOException {
     while (!queue.isEmpty() && turn.compareAndSet(false, true)) {
@@ -111,7 +111,7 @@ final class Outbox {
   }
 
   /** Continues when the socket accepts data again. Only the thread with the turn may call it. */
-  boolean goOn() throws IOException {
+  boolean resume() throws IOException {
     if (!write()) {
       return false;
     }

@@ -31,9 +31,9 @@ final class RefNumbers implements WireMessages.Refs {
   private final ActorRefResolver resolver;
   private final List<Address> ends;
   private final Consumer<Frames.Frame> send;
-  private final Map<ActorRef<?>, Integer> told = new ConcurrentHashMap<>();
+  private final Map<ActorRef<?>, Integer> sentRefs = new ConcurrentHashMap<>();
   private final AtomicInteger next = new AtomicInteger();
-  private final List<ActorRef<?>> heard = new ArrayList<>();
+  private final List<ActorRef<?>> received = new ArrayList<>();
 
   /**
    * @param ends the two nodes; a connection accepts only refs of their actors
@@ -51,12 +51,12 @@ final class RefNumbers implements WireMessages.Refs {
 
   @Override
   public void put(ByteBuffer out, ActorRef<?> ref) {
-    Integer number = told.get(ref);
+    Integer number = sentRefs.get(ref);
     out.putInt(number != null ? number : tell(ref));
   }
 
   private synchronized int tell(ActorRef<?> ref) {
-    return told.computeIfAbsent(
+    return sentRefs.computeIfAbsent(
         ref,
         it -> {
           send.accept(Frames.ref(resolver.toSerializationFormat(it)));
@@ -65,8 +65,8 @@ final class RefNumbers implements WireMessages.Refs {
   }
 
   /** Only the reading thread calls this. */
-  void heard(ByteBuffer body) {
-    if (heard.size() > MAX + 1_000) {
+  void received(ByteBuffer body) {
+    if (received.size() > MAX + 1_000) {
       throw new IllegalArgumentException("the other side uses more than " + MAX + " refs");
     }
     if (body.remaining() > MAX_PATH_BYTES) {
@@ -76,7 +76,7 @@ final class RefNumbers implements WireMessages.Refs {
     if (!path.startsWith(ends.get(0) + "/") && !path.startsWith(ends.get(1) + "/")) {
       throw new IllegalArgumentException("the ref " + path + " is of a third node");
     }
-    heard.add(resolver.resolveActorRef(path));
+    received.add(resolver.resolveActorRef(path));
   }
 
   /**
@@ -94,9 +94,9 @@ final class RefNumbers implements WireMessages.Refs {
   @Override
   public <T> ActorRef<T> get(ByteBuffer in) {
     int number = in.getInt();
-    if (number < 0 || number >= heard.size()) {
+    if (number < 0 || number >= received.size()) {
       throw new IllegalArgumentException("the other side did not send ref number " + number);
     }
-    return (ActorRef<T>) heard.get(number);
+    return (ActorRef<T>) received.get(number);
   }
 }

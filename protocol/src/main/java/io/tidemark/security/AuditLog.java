@@ -17,7 +17,7 @@ final class AuditLog {
   private static final Set<Operation> CHANGES =
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
 
-  private final RareLog denials = new RareLog(LOG);
+  private final RateLimitedLogger denials = new RateLimitedLogger(LOG);
 
   static boolean covers(Caller caller, Access access, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
@@ -34,7 +34,7 @@ final class AuditLog {
         || error == ErrorCode.NOT_CONTROLLER
         || error == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
       String line =
-          RareLog.oneLine(
+          RateLimitedLogger.oneLine(
               "%s: %s: %s: %s"
                   .formatted(
                       nameOf(caller),

@@ -101,9 +101,9 @@ public final class ClientMessages {
     return find(kind -> kind.code() == code, code);
   }
 
-  private static Kind<?, ?> find(Predicate<Kind<?, ?>> wanted, Object name) {
+  private static Kind<?, ?> find(Predicate<Kind<?, ?>> predicate, Object name) {
     return KINDS.stream()
-        .filter(wanted)
+        .filter(predicate)
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("the client port has no request " + name));
   }

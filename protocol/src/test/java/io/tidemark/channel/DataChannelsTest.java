@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class DataChannelsTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 3);
   private static final DataChannels.Admission ALL = (sender, to, request) -> true;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final String REMOTE =
       """
@@ -61,7 +61,7 @@ class DataChannelsTest {
       akka.loglevel = OFF
       """;
 
-  private static ActorTestKit asking;
+  private static ActorTestKit requesting;
   private static ActorTestKit answering;
 
   /** Whose transports carry everything. */
@@ -71,7 +71,7 @@ class DataChannelsTest {
 
   @BeforeAll
   static void start() {
-    asking = start("asking", NO_OTHER_WAY + REMOTE.formatted(0));
+    requesting = start("asking", NO_OTHER_WAY + REMOTE.formatted(0));
     answering = start("answering", NO_OTHER_WAY + REMOTE.formatted(0));
     one = start("one", REMOTE.formatted(0));
     other = start("other", REMOTE.formatted(0));
@@ -86,7 +86,7 @@ class DataChannelsTest {
 
   @AfterAll
   static void stop() {
-    List.of(asking, answering, one, other).forEach(ActorTestKit::shutdownTestKit);
+    List.of(requesting, answering, one, other).forEach(ActorTestKit::shutdownTestKit);
   }
 
   /** Answers with the request's records. */
@@ -106,8 +106,8 @@ class DataChannelsTest {
             }));
   }
 
-  private <T> ActorRef<T> seenFrom(ActorTestKit other, ActorTestKit home, ActorRef<T> ref) {
-    String path = ActorRefResolver.get(home.system()).toSerializationFormat(ref);
+  private <T> ActorRef<T> seenFrom(ActorTestKit other, ActorTestKit owner, ActorRef<T> ref) {
+    String path = ActorRefResolver.get(owner.system()).toSerializationFormat(ref);
     return ActorRefResolver.get(other.system()).resolveActorRef(path);
   }
 
@@ -128,21 +128,21 @@ class DataChannelsTest {
         probe.receiveMessage(Duration.ofMillis(100));
         return;
       } catch (AssertionError e) {
-        assertTrue(System.nanoTime() - before < PATIENCE.toNanos(), "no answer came");
+        assertTrue(System.nanoTime() - before < TIMEOUT.toNanos(), "no answer came");
       }
     }
   }
 
   @Test
   void requests_and_answers_of_any_size_arrive_whole_and_each_senders_in_order() {
-    ActorRef<ReplicaMessage> replica = seenFrom(asking, answering, echo(answering));
-    DataChannels channels = DataChannels.get(asking.system());
-    TestProbe<Reply> probe = asking.createTestProbe();
+    ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
+    DataChannels channels = DataChannels.get(requesting.system());
+    TestProbe<Reply> probe = requesting.createTestProbe();
     channels.found(replica, DataChannels.get(answering.system()).port());
     awaitAnswer(channels, replica, probe);
     long seed = ThreadLocalRandom.current().nextLong();
     Map<Integer, TestProbe<Reply>> probes = new HashMap<>();
-    IntStream.range(0, 4).forEach(sender -> probes.put(sender, asking.createTestProbe()));
+    IntStream.range(0, 4).forEach(sender -> probes.put(sender, requesting.createTestProbe()));
 
     IntStream.range(0, 4)
         .parallel()
@@ -157,7 +157,7 @@ class DataChannelsTest {
     for (int sender = 0; sender < 4; sender++) {
       Random random = new Random(seed + sender);
       for (int i = 0; i < 500; i++) {
-        Reply reply = probes.get(sender).receiveMessage(PATIENCE);
+        Reply reply = probes.get(sender).receiveMessage(TIMEOUT);
         assertEquals(i, reply.requestId(), "seed " + seed);
         assertEquals(
             ByteBuffer.wrap(records(random)),
@@ -184,15 +184,15 @@ class DataChannelsTest {
                   return Behaviors.same();
                 }),
             DispatcherSelector.fromConfig("tidemark.dispatcher"));
-    ActorRef<ReplicaMessage> remote = seenFrom(asking, answering, replica);
-    DataChannels channels = DataChannels.get(asking.system());
+    ActorRef<ReplicaMessage> remote = seenFrom(requesting, answering, replica);
+    DataChannels channels = DataChannels.get(requesting.system());
     channels.found(remote, DataChannels.get(answering.system()).port());
 
     // Until the connection is made nothing arrives, and a busy machine may leave it to others.
     threads.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         () -> {
-          channels.tell(remote, produce(1, new byte[9], asking.createTestProbe().getRef()));
+          channels.tell(remote, produce(1, new byte[9], requesting.createTestProbe().getRef()));
           assertEquals("tidemark-data", threads.receiveMessage(Duration.ofMillis(100)));
           return null;
         });
@@ -200,12 +200,12 @@ class DataChannelsTest {
 
   @Test
   void a_node_that_comes_back_elsewhere_is_connected_to_again() {
-    TestProbe<Reply> probe = asking.createTestProbe();
-    DataChannels channels = DataChannels.get(asking.system());
+    TestProbe<Reply> probe = requesting.createTestProbe();
+    DataChannels channels = DataChannels.get(requesting.system());
     ActorTestKit node = start("node", NO_OTHER_WAY + REMOTE.formatted(0));
     try {
       DataChannels.get(node.system()).listen(ALL);
-      ActorRef<ReplicaMessage> first = seenFrom(asking, node, echo(node));
+      ActorRef<ReplicaMessage> first = seenFrom(requesting, node, echo(node));
       channels.found(first, DataChannels.get(node.system()).port());
       awaitAnswer(channels, first, probe);
       int port = node.system().address().getPort().orElseThrow();
@@ -214,7 +214,7 @@ class DataChannelsTest {
       channels.tell(first, produce(1, new byte[9], probe.getRef()));
       node = start("node", NO_OTHER_WAY + REMOTE.formatted(port));
       DataChannels.get(node.system()).listen(ALL);
-      ActorRef<ReplicaMessage> second = seenFrom(asking, node, echo(node));
+      ActorRef<ReplicaMessage> second = seenFrom(requesting, node, echo(node));
       channels.found(second, DataChannels.get(node.system()).port());
 
       awaitAnswer(channels, second, probe);
@@ -232,7 +232,7 @@ class DataChannelsTest {
 
     channels.tell(replica, produce(1, new byte[9], probe.getRef()));
 
-    assertEquals(1, probe.receiveMessage(PATIENCE).requestId());
+    assertEquals(1, probe.receiveMessage(TIMEOUT).requestId());
   }
 
   @Test
@@ -244,15 +244,15 @@ class DataChannelsTest {
 
     for (int i = 0; i < 500; i++) {
       channels.tell(replica, produce(i, new byte[9], probe.getRef()));
-      assertEquals(i, probe.receiveMessage(PATIENCE).requestId());
+      assertEquals(i, probe.receiveMessage(TIMEOUT).requestId());
     }
   }
 
   @Test
   void who_speaks_another_language_is_cut_off_and_disturbs_nobody() throws IOException {
-    TestProbe<Reply> probe = asking.createTestProbe();
-    DataChannels channels = DataChannels.get(asking.system());
-    ActorRef<ReplicaMessage> replica = seenFrom(asking, answering, echo(answering));
+    TestProbe<Reply> probe = requesting.createTestProbe();
+    DataChannels channels = DataChannels.get(requesting.system());
+    ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
     int port = DataChannels.get(answering.system()).port();
     channels.found(replica, port);
     awaitAnswer(channels, replica, probe);
@@ -269,13 +269,13 @@ class DataChannelsTest {
     assertIsCutOff(port, concat(hello, frame(Frames.REF, "no/ref\n".getBytes()), unknownRef));
 
     channels.tell(replica, produce(5, new byte[9], probe.getRef()));
-    assertEquals(5, probe.receiveMessage(PATIENCE).requestId());
+    assertEquals(5, probe.receiveMessage(TIMEOUT).requestId());
   }
 
-  private static void assertIsCutOff(int port, byte[] said) throws IOException {
+  private static void assertIsCutOff(int port, byte[] sentBytes) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.setSoTimeout((int) PATIENCE.toMillis());
-      socket.getOutputStream().write(said);
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.getOutputStream().write(sentBytes);
       InputStream in = socket.getInputStream();
       // A greeting may come back first.
       while (in.read() >= 0) {}
@@ -322,9 +322,9 @@ class DataChannelsTest {
     }
     Config encrypted =
         ConfigFactory.parseString("akka.remote.artery.transport = tls-tcp")
-            .withFallback(asking.system().settings().config());
-    assertTrue(DataChannels.isWanted(encrypted));
-    assertTrue(DataChannels.isWanted(asking.system().settings().config()));
+            .withFallback(requesting.system().settings().config());
+    assertTrue(DataChannels.isEnabled(encrypted));
+    assertTrue(DataChannels.isEnabled(requesting.system().settings().config()));
     Config wrong = ConfigFactory.parseString("tidemark.data-connections = maybe");
     String refusal =
         assertThrows(
@@ -347,22 +347,22 @@ class DataChannelsTest {
 
     DataChannels.get(other.system()).tell(seenFrom(other, one, probe.getRef()), reply);
 
-    assertEquals(reply, probe.receiveMessage(PATIENCE));
+    assertEquals(reply, probe.receiveMessage(TIMEOUT));
   }
 
   @Test
   void no_reply_reaches_an_actor_that_did_not_ask_and_no_answer_goes_to_another_node() {
-    DataChannels channels = DataChannels.get(asking.system());
-    ActorRef<ReplicaMessage> replica = seenFrom(asking, answering, echo(answering));
+    DataChannels channels = DataChannels.get(requesting.system());
+    ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
     channels.found(replica, DataChannels.get(answering.system()).port());
-    awaitAnswer(channels, replica, asking.createTestProbe());
+    awaitAnswer(channels, replica, requesting.createTestProbe());
     TestProbe<ReplicaMessage> victim = answering.createTestProbe();
-    ActorRef<ReplicaMessage> target = seenFrom(asking, answering, victim.getRef());
+    ActorRef<ReplicaMessage> target = seenFrom(requesting, answering, victim.getRef());
 
     channels.tell(target, new Reply(1, FetchResponse.of(0, 0, 1, 1)));
     channels.tell(target, produce(2, new byte[9], target));
-    channels.tell(target, produce(3, new byte[9], asking.createTestProbe().getRef()));
+    channels.tell(target, produce(3, new byte[9], requesting.createTestProbe().getRef()));
 
-    assertEquals(3, victim.expectMessageClass(Ask.class, PATIENCE).requestId());
+    assertEquals(3, victim.expectMessageClass(Ask.class, TIMEOUT).requestId());
   }
 }

@@ -97,10 +97,10 @@ class FramingTest {
         int cut = random.nextBoolean() ? body.length : random.nextInt(body.length + 1);
         ByteBuffer head = ByteBuffer.allocate(4 + cut).putInt(body.length).put(body, 0, cut).flip();
         assertTrue(outbox.add(new Frame(head, ByteBuffer.wrap(body, cut, body.length - cut))));
-        hasTurn = hasTurn ? !outbox.goOn() : !outbox.flush();
+        hasTurn = hasTurn ? !outbox.resume() : !outbox.flush();
       }
       while (hasTurn) {
-        hasTurn = !outbox.goOn();
+        hasTurn = !outbox.resume();
       }
       List<ByteBuffer> got = new ArrayList<>();
       Inbox inbox = new Inbox(new Trickle(random, socket.taken.toByteArray())::read, MAX_FRAME);
@@ -148,7 +148,7 @@ class FramingTest {
 
     boolean hasTurn = !outbox.flush();
     while (hasTurn) {
-      hasTurn = !outbox.goOn();
+      hasTurn = !outbox.resume();
     }
     assertTrue(outbox.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate())));
   }

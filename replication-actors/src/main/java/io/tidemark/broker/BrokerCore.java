@@ -37,14 +37,14 @@ public class BrokerCore {
   /**
    * @param registration describes this broker
    * @param stored replicas with data on this broker's disk
-   * @param aside replicas with a damaged log in the separate folder on this disk
+   * @param quarantined replicas with a damaged log in the separate folder on this disk
    * @param voters number of voters in the controller quorum, which is the minimum number of brokers
    * @param uuids creates new IDs for incarnations and topics
    */
   public record Setup(
       RegisterBroker registration,
       Collection<PartitionId> stored,
-      Collection<PartitionId> aside,
+      Collection<PartitionId> quarantined,
       int voters,
       Supplier<UUID> uuids) {}
 
@@ -55,7 +55,7 @@ public class BrokerCore {
   private final ReplicaLogs logs;
   private final LogRepairs repairs;
   private final ControllerLink link;
-  private final KnownCluster cluster = new KnownCluster();
+  private final BrokerMetadataCache cluster = new BrokerMetadataCache();
   private final Readiness readiness;
   private MetadataImage image = MetadataImage.EMPTY;
   private long lastRequestId;
@@ -72,7 +72,7 @@ public class BrokerCore {
     this.lifecycle = new BrokerLifecycle(setup.registration(), this::nextRequestId);
     this.views = new ReplicaViews(self, setup.stored());
     this.logs = new ReplicaLogs(self);
-    this.repairs = new LogRepairs(self, setup.aside());
+    this.repairs = new LogRepairs(self, setup.quarantined());
     this.link = new ControllerLink(this::nextRequestId);
     this.readiness = new Readiness(self, voters);
   }
@@ -94,15 +94,15 @@ public class BrokerCore {
     if (input instanceof BrokerInput.MetadataChanged changed) {
       image = changed.image();
       cluster.imageChanged(image, self(), lifecycle.incarnation());
-      tellReplicas(now, out);
+      notifyReplicas(now, out);
     } else if (input instanceof BrokerInput.ControllerMoved moved) {
       controllerMoved(moved, now, out);
     } else if (input instanceof BrokerInput.ControllerAnswered answer) {
       answered(answer.requestId(), answer.response(), now, out);
     } else if (input instanceof BrokerInput.Requested asked) {
       link.ask(asked.token(), asked.request(), now, out);
-    } else if (input instanceof BrokerInput.TopicWanted wanted) {
-      createIfWanted(wanted.topic(), now, out);
+    } else if (input instanceof BrokerInput.TopicRequested topicRequest) {
+      autoCreateTopic(topicRequest.topic(), now, out);
     } else if (input instanceof BrokerInput.ViewTaken taken) {
       views.confirmed(taken.partition(), taken.view());
     } else if (input instanceof BrokerInput.ReplicaFailed failure) {
@@ -111,8 +111,8 @@ public class BrokerCore {
       replicaRecovered(recovered.partition(), now, out);
     } else if (input instanceof BrokerInput.DamageFound found) {
       damageFound(found, now, out);
-    } else if (input instanceof BrokerInput.WasSetAside done) {
-      wasSetAside(done.partition(), now, out);
+    } else if (input instanceof BrokerInput.LogQuarantined done) {
+      logQuarantined(done.partition(), now, out);
     } else if (input instanceof BrokerInput.DiskFull) {
       makeRoom(out);
     } else if (input instanceof BrokerInput.ReplicaErased erased) {
@@ -132,17 +132,17 @@ public class BrokerCore {
   }
 
   /** A broker that has shut down starts no replicas. */
-  private void tellReplicas(long now, List<BrokerEffect> out) {
+  private void notifyReplicas(long now, List<BrokerEffect> out) {
     if (isGone()) {
       return;
     }
     long epoch = viewEpoch(image);
-    for (PartitionId unwanted : views.unwanted(image, epoch, now)) {
+    for (PartitionId obsolete : views.obsolete(image, epoch, now)) {
       // Opening a damaged log can fail even if it will be deleted, so move it away first.
       out.add(
-          repairs.isDamaged(unwanted)
-              ? new BrokerEffect.SetAside(unwanted)
-              : new BrokerEffect.Remove(unwanted));
+          repairs.isDamaged(obsolete)
+              ? new BrokerEffect.QuarantineLog(obsolete)
+              : new BrokerEffect.Remove(obsolete));
     }
     views.due(image, epoch, now).values().stream()
         .filter(this::mayTake)
@@ -181,7 +181,7 @@ public class BrokerCore {
       return;
     }
     BrokerLifecycle.Phase before = lifecycle.phase();
-    tellRefusal(response, out);
+    reportRejection(response, out);
     lifecycle.answered(requestId, response, anotherIncarnation(), now);
     if (before != lifecycle.phase()) {
       if (isGone()) {
@@ -189,7 +189,7 @@ public class BrokerCore {
             new Report(
                 false, "Node %d has handed over its leaderships and stops".formatted(self())));
       }
-      tellReplicas(now, out);
+      notifyReplicas(now, out);
     }
     timePassed(now, out);
   }
@@ -203,7 +203,7 @@ public class BrokerCore {
   }
 
   /** Reports each reason for a rejection only once, because the request is repeated. */
-  private void tellRefusal(ControllerResponse response, List<BrokerEffect> out) {
+  private void reportRejection(ControllerResponse response, List<BrokerEffect> out) {
     if (response instanceof ControllerResponse.Failed refusal
         && lifecycle.phase() == BrokerLifecycle.Phase.REGISTERING
         && !refusal.message().equals(lastRefusal)
@@ -218,11 +218,11 @@ public class BrokerCore {
   }
 
   /** Creates an internal topic when a client first asks for it. */
-  private void createIfWanted(String topic, long now, List<BrokerEffect> out) {
+  private void autoCreateTopic(String topic, long now, List<BrokerEffect> out) {
     if (TopicName.isInternal(topic) && cluster.lacks(topic) && now >= createInternalAt) {
       createInternalAt = now + CREATE_AGAIN_NANOS;
       link.ask(
-          ControllerLink.NOBODY,
+          ControllerLink.NO_TOKEN,
           new CreateInternalTopic(topic, uuids.get(), CreateInternalTopic.PARTITIONS, voters),
           now,
           out);
@@ -244,7 +244,7 @@ public class BrokerCore {
   }
 
   private void reportDead(int broker, UUID incarnation, long now, List<BrokerEffect> out) {
-    link.ask(ControllerLink.NOBODY, new BrokerDied(broker, incarnation), now, out);
+    link.ask(ControllerLink.NO_TOKEN, new BrokerDied(broker, incarnation), now, out);
   }
 
   private void replicaFailed(BrokerInput.ReplicaFailed failure, long now, List<BrokerEffect> out) {
@@ -286,8 +286,8 @@ public class BrokerCore {
     }
   }
 
-  private void wasSetAside(PartitionId partition, long now, List<BrokerEffect> out) {
-    repairs.isSetAside(partition);
+  private void logQuarantined(PartitionId partition, long now, List<BrokerEffect> out) {
+    repairs.isQuarantined(partition);
     PartitionState state = image.partition(partition);
     if (state == null || !state.replicas().contains(self())) {
       erased(partition, out);
@@ -299,7 +299,7 @@ public class BrokerCore {
         "Log of %s on broker %d was damaged and is being restored from broker %d. The old log"
             + " is kept until the new one is in sync";
     out.add(new Report(false, message.formatted(nameOf(partition), self(), state.leader())));
-    tellReplicas(now, out);
+    notifyReplicas(now, out);
   }
 
   private void makeRoom(List<BrokerEffect> out) {
@@ -351,12 +351,12 @@ public class BrokerCore {
     reportReplicas(now, out);
     link.timePassed(now, out);
     repair(now, out);
-    for (PartitionId partition : logs.dueAgain(now)) {
+    for (PartitionId partition : logs.dueForRestart(now)) {
       if (!repairs.hasBegun(partition)) {
         views.forget(partition);
       }
     }
-    tellReplicas(now, out);
+    notifyReplicas(now, out);
     if (!leaves && !isGone()) {
       readiness
           .report(image, lifecycle.brokerEpoch(), now)

@@ -25,13 +25,13 @@ public sealed interface BrokerEffect {
 
   /**
    * Moves a replica's log to a separate folder, so that the replica starts with an empty one. If it
-   * is running, stop it first. This effect is repeated until {@link BrokerInput.WasSetAside}
+   * is running, stop it first. This effect is repeated until {@link BrokerInput.LogQuarantined}
    * confirms it.
    */
-  record SetAside(PartitionId partition) implements BrokerEffect {}
+  record QuarantineLog(PartitionId partition) implements BrokerEffect {}
 
   /** Deletes a log in the separate folder. */
-  record DeleteAside(PartitionId partition) implements BrokerEffect {}
+  record DeleteQuarantined(PartitionId partition) implements BrokerEffect {}
 
   /** The broker leads no partition and is in no ISR, so it can stop. */
   record Left() implements BrokerEffect {}

@@ -32,7 +32,7 @@ public sealed interface BrokerInput {
   record Requested(long token, ControllerRequest request) implements BrokerInput {}
 
   /** A client has asked for a topic; {@link BrokerCore#describe} returns the answer. */
-  record TopicWanted(String topic) implements BrokerInput {}
+  record TopicRequested(String topic) implements BrokerInput {}
 
   /** The replica runs and has applied this metadata. */
   record ViewTaken(PartitionId partition, PartitionView view) implements BrokerInput {}
@@ -50,7 +50,7 @@ public sealed interface BrokerInput {
   record DamageFound(PartitionId partition, String reason) implements BrokerInput {}
 
   /** The replica's log was moved to the separate folder. */
-  record WasSetAside(PartitionId partition) implements BrokerInput {}
+  record LogQuarantined(PartitionId partition) implements BrokerInput {}
 
   /** The disk is full and rejects records. */
   record DiskFull() implements BrokerInput {}

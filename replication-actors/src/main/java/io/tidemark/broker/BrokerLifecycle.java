@@ -35,7 +35,7 @@ final class BrokerLifecycle {
   private RegisterBroker registration;
   private Phase phase = Phase.REGISTERING;
   private long brokerEpoch = -1;
-  private boolean leaveWanted;
+  private boolean leaveRequested;
   private long requestId = -1;
   private boolean outstanding;
   private long dueAt;
@@ -79,7 +79,7 @@ final class BrokerLifecycle {
     dueAt = now + (response.error() == ErrorCode.NONE ? HEARTBEAT_NANOS : RETRY_NANOS);
     if (response instanceof BrokerRegistered registered && registered.error() == ErrorCode.NONE) {
       brokerEpoch = registered.brokerEpoch();
-      phase = leaveWanted ? Phase.LEAVING : Phase.ALIVE;
+      phase = leaveRequested ? Phase.LEAVING : Phase.ALIVE;
       dueAt = now;
     } else if (response instanceof HeartbeatAnswered heartbeat
         && heartbeat.error() == ErrorCode.NONE) {
@@ -133,7 +133,7 @@ final class BrokerLifecycle {
 
   /** Starts a controlled shutdown. */
   void leave(long now) {
-    leaveWanted = true;
+    leaveRequested = true;
     if (phase == Phase.ALIVE) {
       phase = Phase.LEAVING;
       outstanding = false;

@@ -16,10 +16,10 @@ import java.util.function.LongSupplier;
  */
 final class ControllerLink {
   /** Marks a request whose answer is not needed. */
-  static final long NOBODY = -1;
+  static final long NO_TOKEN = -1;
 
   private static final int MAX_PENDING = 10_000;
-  private static final long PATIENCE_NANOS = 30_000_000_000L;
+  private static final long TIMEOUT_NANOS = 30_000_000_000L;
   private static final long RETRY_NANOS = 100_000_000;
   private static final long ANSWER_NANOS = 2_000_000_000;
 
@@ -31,7 +31,7 @@ final class ControllerLink {
   private static final class Pending {
     private final long token;
     private final ControllerRequest request;
-    private final long giveUpAt;
+    private final long expiresAt;
     private long sendAt;
     private boolean sent;
 
@@ -41,7 +41,7 @@ final class ControllerLink {
     Pending(long token, ControllerRequest request, long now) {
       this.token = token;
       this.request = request;
-      this.giveUpAt = now + PATIENCE_NANOS;
+      this.expiresAt = now + TIMEOUT_NANOS;
       this.sendAt = now;
     }
   }
@@ -89,7 +89,7 @@ final class ControllerLink {
     ErrorCode error = response.error();
     // The controller knows every topic, so a topic that is unknown there will not appear soon.
     boolean isFinal = !error.isRetriable() || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (!isFinal && !isAskersToRepeat(asked)) {
+    if (!isFinal && !isRetriedByRequester(asked)) {
       asked.sendAt = now + RETRY_NANOS;
       asked.last = response;
       return;
@@ -99,7 +99,7 @@ final class ControllerLink {
   }
 
   /** A leader repeats its ISR proposals itself, based on its current state. */
-  private static boolean isAskersToRepeat(Pending asked) {
+  private static boolean isRetriedByRequester(Pending asked) {
     return asked.request instanceof ControllerRequest.AlterPartition;
   }
 
@@ -123,8 +123,8 @@ final class ControllerLink {
     for (Iterator<Map.Entry<Long, Pending>> all = pending.entrySet().iterator(); all.hasNext(); ) {
       Map.Entry<Long, Pending> entry = all.next();
       Pending asked = entry.getValue();
-      boolean isOver = now >= asked.sendAt && asked.sent && isAskersToRepeat(asked);
-      if (now >= asked.giveUpAt || isOver) {
+      boolean isOver = now >= asked.sendAt && asked.sent && isRetriedByRequester(asked);
+      if (now >= asked.expiresAt || isOver) {
         all.remove();
         answer(asked, asked.last != null ? asked.last : UNANSWERED, out);
       } else if (now >= asked.sendAt) {
@@ -134,7 +134,7 @@ final class ControllerLink {
   }
 
   private static void answer(Pending asked, ControllerResponse response, List<BrokerEffect> out) {
-    if (asked.token != NOBODY) {
+    if (asked.token != NO_TOKEN) {
       out.add(new BrokerEffect.Answer(asked.token, response));
     }
   }

@@ -30,14 +30,14 @@ final class LogRepairs {
 
   private final int self;
   private final Map<PartitionId, Repair> damaged = new HashMap<>();
-  private final Set<PartitionId> aside;
+  private final Set<PartitionId> quarantined;
 
   /**
-   * @param aside replicas with a damaged log in the separate folder on this broker's disk
+   * @param quarantined replicas with a damaged log in the separate folder on this broker's disk
    */
-  LogRepairs(int self, Collection<PartitionId> aside) {
+  LogRepairs(int self, Collection<PartitionId> quarantined) {
     this.self = self;
-    this.aside = new HashSet<>(aside);
+    this.quarantined = new HashSet<>(quarantined);
   }
 
   /** Returns whether the damage was unknown before. */
@@ -59,7 +59,7 @@ final class LogRepairs {
    * Returns whether the controller has removed this replica from ISR and ELR, and another one can
    * restore it.
    */
-  boolean isGivenUp(PartitionState state) {
+  boolean isAbandoned(PartitionState state) {
     return state != null
         && state.offline().contains(self)
         && isLedByAnother(state)
@@ -76,8 +76,8 @@ final class LogRepairs {
     List<PartitionId> beginning = new ArrayList<>();
     damaged.forEach(
         (partition, repair) -> {
-          if (now >= repair.dueAt && isGivenUp(image.partition(partition))) {
-            out.add(new BrokerEffect.SetAside(partition));
+          if (now >= repair.dueAt && isAbandoned(image.partition(partition))) {
+            out.add(new BrokerEffect.QuarantineLog(partition));
             repair.dueAt = now + AGAIN_NANOS;
             if (!repair.begun) {
               repair.begun = true;
@@ -85,12 +85,12 @@ final class LogRepairs {
             }
           }
         });
-    for (PartitionId partition : List.copyOf(aside)) {
+    for (PartitionId partition : List.copyOf(quarantined)) {
       PartitionState state = image.partition(partition);
       boolean isReplaced =
           state != null && (state.isr().contains(self) || !state.replicas().contains(self));
       if (isReplaced || image.isDeleted(partition)) {
-        deleteAside(partition, out);
+        deleteQuarantined(partition, out);
       }
     }
     return beginning;
@@ -104,27 +104,27 @@ final class LogRepairs {
    */
   List<PartitionId> makeRoom(MetadataImage image, List<BrokerEffect> out) {
     List<PartitionId> unneeded =
-        aside.stream()
+        quarantined.stream()
             .filter(it -> image.partition(it) != null && isLedByAnother(image.partition(it)))
             .toList();
-    unneeded.forEach(it -> deleteAside(it, out));
+    unneeded.forEach(it -> deleteQuarantined(it, out));
     return unneeded;
   }
 
-  void isSetAside(PartitionId partition) {
+  void isQuarantined(PartitionId partition) {
     damaged.remove(partition);
-    aside.add(partition);
+    quarantined.add(partition);
   }
 
   /** The replica and its log were deleted. */
   void removed(PartitionId partition, List<BrokerEffect> out) {
     damaged.remove(partition);
-    deleteAside(partition, out);
+    deleteQuarantined(partition, out);
   }
 
-  private void deleteAside(PartitionId partition, List<BrokerEffect> out) {
-    if (aside.remove(partition)) {
-      out.add(new BrokerEffect.DeleteAside(partition));
+  private void deleteQuarantined(PartitionId partition, List<BrokerEffect> out) {
+    if (quarantined.remove(partition)) {
+      out.add(new BrokerEffect.DeleteQuarantined(partition));
     }
   }
 }

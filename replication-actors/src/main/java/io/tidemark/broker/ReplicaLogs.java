@@ -94,7 +94,7 @@ final class ReplicaLogs {
   }
 
   /** The replicas to restart now. */
-  List<PartitionId> dueAgain(long now) {
+  List<PartitionId> dueForRestart(long now) {
     List<PartitionId> due = new ArrayList<>();
     logs.forEach(
         (partition, log) -> {
@@ -132,10 +132,10 @@ final class ReplicaLogs {
       Log log = logs.get(partition);
       PartitionState state = image.partition(partition);
       boolean isOffline = state.offline().contains(self);
-      boolean isGivenUp = repairs.isGivenUp(state);
+      boolean isAbandoned = repairs.isAbandoned(state);
       if (repairs.isDamaged(partition)
-          && (isGivenUp || OfflineReplicas.othersHaveAll(image, partition, self))) {
-        if (!isGivenUp) {
+          && (isAbandoned || OfflineReplicas.hasOtherInSyncReplica(image, partition, self))) {
+        if (!isAbandoned) {
           damaged.add(partition);
         }
       } else if (log != null && log.failure != null && !isOffline) {

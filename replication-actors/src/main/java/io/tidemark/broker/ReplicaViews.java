@@ -25,12 +25,12 @@ import java.util.Set;
  */
 final class ReplicaViews {
   /** Unconfirmed metadata is sent again after this time. */
-  static final long TELL_AGAIN_NANOS = 1_000_000_000;
+  static final long RESEND_NANOS = 1_000_000_000;
 
-  private record Told(PartitionView view, long at, boolean confirmed) {}
+  private record SentView(PartitionView view, long at, boolean confirmed) {}
 
   private final int self;
-  private final Map<PartitionId, Told> told = new HashMap<>();
+  private final Map<PartitionId, SentView> sentViews = new HashMap<>();
 
   /** Replicas with data on the disk at the start, and those started since. */
   private final Set<PartitionId> stored;
@@ -73,15 +73,15 @@ final class ReplicaViews {
     Map<PartitionId, PartitionView> due = new HashMap<>();
     for (PartitionId partition : image.partitionsOn(self)) {
       PartitionView view = viewOf(image, partition, brokerEpoch);
-      Told before = told.get(partition);
+      SentView before = sentViews.get(partition);
       boolean isNews = before == null || !before.view().equals(view);
-      if (isNews || (!before.confirmed() && now - before.at() >= TELL_AGAIN_NANOS)) {
-        told.put(partition, new Told(view, now, false));
+      if (isNews || (!before.confirmed() && now - before.at() >= RESEND_NANOS)) {
+        sentViews.put(partition, new SentView(view, now, false));
         started.add(partition);
         due.put(partition, view);
       }
-      if (!told.get(partition).confirmed()) {
-        lookAgainAt = Math.min(lookAgainAt, told.get(partition).at() + TELL_AGAIN_NANOS);
+      if (!sentViews.get(partition).confirmed()) {
+        lookAgainAt = Math.min(lookAgainAt, sentViews.get(partition).at() + RESEND_NANOS);
       }
     }
     return due;
@@ -92,7 +92,7 @@ final class ReplicaViews {
    * that this cluster has never had is kept, because the disk may come from another cluster by
    * mistake.
    */
-  List<PartitionId> unwanted(MetadataImage image, long brokerEpoch, long now) {
+  List<PartitionId> obsolete(MetadataImage image, long brokerEpoch, long now) {
     if (!isCurrent(image, brokerEpoch)) {
       return List.of();
     }
@@ -110,7 +110,7 @@ final class ReplicaViews {
     List<PartitionId> due = new ArrayList<>();
     for (Map.Entry<PartitionId, Long> entry : removing.entrySet()) {
       if (now >= entry.getValue()) {
-        entry.setValue(now + TELL_AGAIN_NANOS);
+        entry.setValue(now + RESEND_NANOS);
         due.add(entry.getKey());
       }
     }
@@ -132,7 +132,7 @@ final class ReplicaViews {
   }
 
   private void remove(PartitionId partition) {
-    told.remove(partition);
+    sentViews.remove(partition);
     removing.putIfAbsent(partition, Long.MIN_VALUE);
   }
 
@@ -182,18 +182,18 @@ final class ReplicaViews {
   }
 
   void confirmed(PartitionId partition, PartitionView view) {
-    Told before = told.get(partition);
+    SentView before = sentViews.get(partition);
     if (before != null && before.view().equals(view)) {
-      told.put(partition, new Told(view, before.at(), true));
+      sentViews.put(partition, new SentView(view, before.at(), true));
     }
   }
 
   void forget(PartitionId partition) {
-    told.remove(partition);
+    sentViews.remove(partition);
     seen = null;
   }
 
   Iterable<PartitionId> started() {
-    return told.keySet();
+    return sentViews.keySet();
   }
 }

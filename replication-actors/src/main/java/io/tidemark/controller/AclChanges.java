@@ -18,7 +18,8 @@ public final class AclChanges {
 
   private AclChanges() {}
 
-  public static ControllerResponse alter(ControllerRequest.AlterAcls request, Changes changes) {
+  public static ControllerResponse alter(
+      ControllerRequest.AlterAcls request, MetadataBatchBuilder changes) {
     if (request.create().size() + request.delete().size() > Acl.MAX_PER_MESSAGE) {
       return refuse(
           ErrorCode.INVALID_REQUEST,

@@ -55,7 +55,7 @@ final class ActiveController {
     latest = activated.committed();
     highWatermark = activated.nextOffset();
     sessions = new BrokerSessions(settings.sessionTimeout().toNanos());
-    latest.brokers().keySet().forEach(id -> sessions.heard(id, nowNanos));
+    latest.brokers().keySet().forEach(id -> sessions.recordHeartbeat(id, nowNanos));
     registration = new BrokerRegistration(sessions);
     liveness = new BrokerLiveness(sessions);
     producerIds = new ProducerIdBlocks(latest.nextProducerId());
@@ -70,15 +70,15 @@ final class ActiveController {
       // The quorum is the reason for the delay, not the broker, so the broker must not lose its
       // session.
       if (requested.request() instanceof Heartbeat heartbeat) {
-        heardWhileFull(heartbeat, nowNanos);
+        heartbeatWhileFull(heartbeat, nowNanos);
       }
       effects.add(new Reply(requested.token(), overloaded()));
       return;
     }
-    Changes changes = new Changes(latest);
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest);
     ControllerResponse response = decide(requested, changes, nowNanos);
     if (requested.request().validateOnly()) {
-      changes = new Changes(latest);
+      changes = new MetadataBatchBuilder(latest);
     }
     if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
       unlimitedRetention.created(topic, changes.image(), effects);
@@ -98,7 +98,7 @@ final class ActiveController {
   }
 
   void tick(long nowNanos, List<ControllerEffect> effects) {
-    Changes changes = new Changes(latest);
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest);
     liveness.expire(changes, nowNanos);
     uncleanElections.decide(changes, nowNanos, effects);
     balance.step(changes, nowNanos);
@@ -124,7 +124,8 @@ final class ActiveController {
         effects);
   }
 
-  private ControllerResponse decide(Requested requested, Changes changes, long nowNanos) {
+  private ControllerResponse decide(
+      Requested requested, MetadataBatchBuilder changes, long nowNanos) {
     ControllerRequest request = requested.request();
     if (request instanceof RegisterBroker r) {
       return registration.register(r, changes, nowNanos);
@@ -198,7 +199,7 @@ final class ActiveController {
         : latest.nextOffset();
   }
 
-  private void append(Changes changes, List<ControllerEffect> effects) {
+  private void append(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     if (!changes.isEmpty()) {
       effects.add(new Append(latest.nextOffset(), changes.records()));
       latest = changes.image();
@@ -206,10 +207,10 @@ final class ActiveController {
     }
   }
 
-  private void heardWhileFull(Heartbeat heartbeat, long nowNanos) {
+  private void heartbeatWhileFull(Heartbeat heartbeat, long nowNanos) {
     Broker broker = latest.brokers().get(heartbeat.brokerId());
     if (broker != null && broker.epoch() == heartbeat.brokerEpoch()) {
-      sessions.heard(broker.id(), nowNanos);
+      sessions.recordHeartbeat(broker.id(), nowNanos);
     }
   }
 

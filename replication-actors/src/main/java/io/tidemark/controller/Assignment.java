@@ -18,7 +18,7 @@ record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> re
     return new Assignment(state.replicas(), state.adding(), state.removing());
   }
 
-  private boolean isUnderWay() {
+  private boolean isInProgress() {
     return !adding.isEmpty() || !removing.isEmpty();
   }
 
@@ -46,7 +46,7 @@ record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> re
    * replicas is not enough.
    */
   Assignment completedBy(Collection<Integer> isr) {
-    return isUnderWay() && isr.containsAll(target())
+    return isInProgress() && isr.containsAll(target())
         ? new Assignment(target(), List.of(), List.of())
         : this;
   }

@@ -23,11 +23,11 @@ import org.pcollections.HashTreePSet;
 final class BrokerDrain {
   private BrokerDrain() {}
 
-  static ControllerResponse drain(int id, Changes changes) {
+  static ControllerResponse drain(int id, MetadataBatchBuilder changes) {
     if (!changes.image().brokers().containsKey(id)) {
       return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id);
     }
-    Changes trial = new Changes(changes.image());
+    MetadataBatchBuilder trial = new MetadataBatchBuilder(changes.image());
     for (PartitionId partition : changes.image().partitionsOn(id)) {
       if (move(partition, id, trial) instanceof Failed failed) {
         return failed;
@@ -37,7 +37,8 @@ final class BrokerDrain {
     return new Done(ErrorCode.NONE);
   }
 
-  private static ControllerResponse move(PartitionId partition, int from, Changes changes) {
+  private static ControllerResponse move(
+      PartitionId partition, int from, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     List<Integer> target = new ArrayList<>(Assignment.of(image.partition(partition)).target());
     if (!target.contains(from)) {

@@ -27,7 +27,7 @@ final class BrokerLiveness {
     this.sessions = sessions;
   }
 
-  ControllerResponse heartbeat(Heartbeat request, Changes changes, long nowNanos) {
+  ControllerResponse heartbeat(Heartbeat request, MetadataBatchBuilder changes, long nowNanos) {
     int id = request.brokerId();
     Broker broker = changes.image().brokers().get(id);
     if (broker == null) {
@@ -44,7 +44,7 @@ final class BrokerLiveness {
           broker.epoch(),
           request.brokerEpoch());
     }
-    sessions.heard(id, nowNanos);
+    sessions.recordHeartbeat(id, nowNanos);
     if (request.wantShutdown() && !broker.shuttingDown()) {
       changes.add(new BrokerShuttingDown(id, broker.epoch()));
       changes.reelect(Set.of(id), (election, state) -> election.handOver(state, id));
@@ -62,7 +62,7 @@ final class BrokerLiveness {
    * Confirms a session after a record that was written after the request is committed. So any later
    * controller was elected after the request, and gives the broker a full session from then on.
    */
-  ControllerResponse confirm(ConfirmSession request, Changes changes, long nowNanos) {
+  ControllerResponse confirm(ConfirmSession request, MetadataBatchBuilder changes, long nowNanos) {
     Broker broker = changes.image().brokers().get(request.brokerId());
     if (broker == null || !broker.incarnation().equals(request.incarnation())) {
       return refuse(
@@ -76,12 +76,12 @@ final class BrokerLiveness {
           "broker %d is fenced, or was fenced since it started; other nodes may do its work",
           broker.id());
     }
-    sessions.heard(broker.id(), nowNanos);
+    sessions.recordHeartbeat(broker.id(), nowNanos);
     changes.add(new NoOperation());
     return new SessionConfirmed(ErrorCode.NONE, sessions.timeoutMs());
   }
 
-  ControllerResponse died(BrokerDied request, Changes changes) {
+  ControllerResponse died(BrokerDied request, MetadataBatchBuilder changes) {
     Broker broker = changes.image().brokers().get(request.brokerId());
     if (broker != null && !broker.fenced() && broker.incarnation().equals(request.incarnation())) {
       changes.fence(Set.of(broker.id()), true);
@@ -90,7 +90,7 @@ final class BrokerLiveness {
     return new Done(ErrorCode.NONE);
   }
 
-  void expire(Changes changes, long nowNanos) {
+  void expire(MetadataBatchBuilder changes, long nowNanos) {
     Set<Integer> silent = sessions.expired(changes.image(), nowNanos);
     if (!silent.isEmpty()) {
       changes.expire(silent);
@@ -98,7 +98,7 @@ final class BrokerLiveness {
     }
   }
 
-  private void wereFenced(Set<Integer> brokers, Changes changes) {
+  private void wereFenced(Set<Integer> brokers, MetadataBatchBuilder changes) {
     brokers.forEach(id -> sessions.statusChanged(id, changes.image().nextOffset()));
   }
 

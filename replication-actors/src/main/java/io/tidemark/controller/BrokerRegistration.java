@@ -29,7 +29,7 @@ final class BrokerRegistration {
     this.sessions = sessions;
   }
 
-  ControllerResponse register(RegisterBroker request, Changes changes, long nowNanos) {
+  ControllerResponse register(RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
     if (isMalformed(request)) {
       return refuse(ErrorCode.INVALID_REQUEST, "incomplete broker registration: %s", request);
     }
@@ -52,7 +52,7 @@ final class BrokerRegistration {
           MAX_BROKERS);
     }
     if (known != null && known.incarnation().equals(request.incarnation())) {
-      sessions.heard(id, nowNanos);
+      sessions.recordHeartbeat(id, nowNanos);
       return new BrokerRegistered(ErrorCode.NONE, known.epoch());
     }
     boolean sameData = known == null || known.directoryId().equals(request.directoryId());
@@ -82,7 +82,7 @@ final class BrokerRegistration {
             request.maxMessageBytes(),
             request.kafkaAddress(),
             request.clientPort()));
-    sessions.heard(id, nowNanos);
+    sessions.recordHeartbeat(id, nowNanos);
     sessions.statusChanged(id, changes.image().nextOffset());
     return new BrokerRegistered(ErrorCode.NONE, epoch);
   }
@@ -91,7 +91,7 @@ final class BrokerRegistration {
    * Waits for the end of the broker's session, because other nodes take an unknown broker for one
    * without a lease. An unknown ID succeeds, because the request may be a retry.
    */
-  ControllerResponse unregister(int id, Changes changes, long nowNanos) {
+  ControllerResponse unregister(int id, MetadataBatchBuilder changes, long nowNanos) {
     Broker known = changes.image().brokers().get(id);
     if (known == null) {
       return new ControllerResponse.Done(ErrorCode.NONE);

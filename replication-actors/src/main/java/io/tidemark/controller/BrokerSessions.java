@@ -22,9 +22,9 @@ final class BrokerSessions {
   /**
    * @param statusOffset the controller's last decision about the broker is below this offset
    */
-  private record Session(long heardNanos, long statusOffset) {}
+  private record Session(long lastHeartbeatNanos, long statusOffset) {}
 
-  void heard(int brokerId, long nowNanos) {
+  void recordHeartbeat(int brokerId, long nowNanos) {
     sessions.put(brokerId, new Session(nowNanos, statusOffset(brokerId)));
   }
 
@@ -34,7 +34,7 @@ final class BrokerSessions {
 
   void statusChanged(int brokerId, long statusOffset) {
     sessions.computeIfPresent(
-        brokerId, (id, session) -> new Session(session.heardNanos(), statusOffset));
+        brokerId, (id, session) -> new Session(session.lastHeartbeatNanos(), statusOffset));
   }
 
   long statusOffset(int brokerId) {
@@ -48,7 +48,7 @@ final class BrokerSessions {
 
   boolean isValid(int brokerId, long nowNanos) {
     Session session = sessions.get(brokerId);
-    return session != null && nowNanos - session.heardNanos() <= timeoutNanos;
+    return session != null && nowNanos - session.lastHeartbeatNanos() <= timeoutNanos;
   }
 
   /** The unfenced brokers whose sessions have timed out. */

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 final class IsrAlteration {
   private IsrAlteration() {}
 
-  static ControllerResponse alter(AlterPartition request, Changes changes) {
+  static ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().partition(request.partition());
     if (state == null) {
       return refuse(ErrorCode.UNKNOWN_TOPIC_ID, "partition %s does not exist", request.partition());

@@ -44,7 +44,7 @@ final class LeaderBalance {
         && state.isr().contains(preferred);
   }
 
-  void step(Changes changes, long now) {
+  void step(MetadataBatchBuilder changes, long now) {
     if (now >= nextAt) {
       boolean isDone = move(changes, state -> true);
       nextAt = now + (isDone ? intervalNanos : Math.min(NEXT_MOVES_NANOS, intervalNanos));
@@ -55,13 +55,13 @@ final class LeaderBalance {
   }
 
   /** Returns false when it has reached the limit of moves. */
-  private static boolean move(Changes changes, Predicate<PartitionState> isWanted) {
+  private static boolean move(MetadataBatchBuilder changes, Predicate<PartitionState> shouldMove) {
     int moves = 0;
     for (Map.Entry<PartitionId, PartitionState> entry : changes.image().partitions().entrySet()) {
       PartitionId partition = entry.getKey();
       Optional<PartitionState> moved =
           changes.electionOf(partition).preferFirst(changes.image().partition(partition));
-      if (moved.isPresent() && isWanted.test(entry.getValue()) && moves < MAX_MOVES) {
+      if (moved.isPresent() && shouldMove.test(entry.getValue()) && moves < MAX_MOVES) {
         changes.add(new PartitionChanged(partition, moved.get()));
         moves++;
       }

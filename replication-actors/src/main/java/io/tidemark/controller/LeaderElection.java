@@ -49,7 +49,7 @@ public final class LeaderElection {
   }
 
   /** Starts a new leader epoch; keeps the current leader if possible. */
-  Optional<PartitionState> electAnew(PartitionState state) {
+  Optional<PartitionState> electNewLeader(PartitionState state) {
     PartitionState now = elect(state).orElse(state);
     if (now.leader() == PartitionState.NO_LEADER || now.leaderEpoch() > state.leaderEpoch()) {
       return Optional.of(now).filter(it -> it != state);
@@ -106,8 +106,9 @@ public final class LeaderElection {
 
   /** The live replicas that may lead in an unclean election, when no complete replica is alive. */
   List<Integer> uncleanCandidates(PartitionState state) {
-    boolean wanted = config.uncleanLeaderElection() && state.leader() == PartitionState.NO_LEADER;
-    return wanted ? liveReplicas(state) : List.of();
+    boolean needsUncleanElection =
+        config.uncleanLeaderElection() && state.leader() == PartitionState.NO_LEADER;
+    return needsUncleanElection ? liveReplicas(state) : List.of();
   }
 
   List<Integer> liveReplicas(PartitionState state) {
@@ -152,8 +153,9 @@ public final class LeaderElection {
   }
 
   /** Changes the replicas after a validated reassignment request. */
-  public Optional<PartitionState> reassign(PartitionState state, Assignment wanted) {
-    return settle(state, wanted, Set.copyOf(state.isr()), Set.of(), state.recovering());
+  public Optional<PartitionState> reassign(PartitionState state, Assignment needsUncleanElection) {
+    return settle(
+        state, needsUncleanElection, Set.copyOf(state.isr()), Set.of(), state.recovering());
   }
 
   private Optional<PartitionState> settle(
@@ -168,18 +170,20 @@ public final class LeaderElection {
    */
   private Optional<PartitionState> settle(
       PartitionState before,
-      Assignment wanted,
+      Assignment needsUncleanElection,
       Set<Integer> isr,
       Set<Integer> lost,
       boolean recovering) {
     Set<Integer> complete = new HashSet<>(before.elr());
     complete.addAll(before.isr());
     complete.removeAll(lost);
-    Outcome chosen = choose(before.leader(), wanted.replicas(), isr, complete);
-    Assignment next = wanted.completedBy(chosen.isr());
+    Outcome chosen = choose(before.leader(), needsUncleanElection.replicas(), isr, complete);
+    Assignment next = needsUncleanElection.completedBy(chosen.isr());
     List<Integer> replicas = next.replicas();
     Outcome outcome =
-        next == wanted ? chosen : choose(chosen.leader(), replicas, chosen.isr(), complete);
+        next == needsUncleanElection
+            ? chosen
+            : choose(chosen.leader(), replicas, chosen.isr(), complete);
     List<Integer> elr =
         outcome.isr().size() >= config.minIsr(next.replicationFactor())
             ? List.of()
@@ -226,8 +230,8 @@ public final class LeaderElection {
     return broker != null && broker.eligible();
   }
 
-  private static List<Integer> inOrder(List<Integer> replicas, IntPredicate wanted) {
-    return replicas.stream().filter(wanted::test).toList();
+  private static List<Integer> inOrder(List<Integer> replicas, IntPredicate needsUncleanElection) {
+    return replicas.stream().filter(needsUncleanElection::test).toList();
   }
 
   private static boolean changed(PartitionState before, PartitionState after) {

@@ -86,7 +86,7 @@ record NewPartitions(
     return null;
   }
 
-  void addTo(Changes changes) {
+  void addTo(MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     Topic known = image.topicsByName().get(topic);
     LeaderElection election = new LeaderElection(image.brokers(), known.config());

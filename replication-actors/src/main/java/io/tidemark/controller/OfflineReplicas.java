@@ -28,7 +28,7 @@ import java.util.Set;
 public final class OfflineReplicas {
   private OfflineReplicas() {}
 
-  static ControllerResponse report(ReportReplicas request, Changes changes) {
+  static ControllerResponse report(ReportReplicas request, MetadataBatchBuilder changes) {
     int id = request.brokerId();
     Broker broker = changes.image().brokers().get(id);
     if (broker == null || broker.epoch() != request.brokerEpoch()) {
@@ -54,12 +54,12 @@ public final class OfflineReplicas {
         changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), true));
       }
     }
-    request.damaged().forEach(partition -> giveUp(partition, id, changes));
+    request.damaged().forEach(partition -> markDamaged(partition, id, changes));
     for (PartitionId partition : request.online()) {
       PartitionState state = changes.image().partition(partition);
       if (state != null && state.offline().contains(id)) {
         setOffline(partition, id, false, changes);
-        changes.reelect(partition, LeaderElection::electAnew);
+        changes.reelect(partition, LeaderElection::electNewLeader);
       }
     }
     return new Done(ErrorCode.NONE);
@@ -69,9 +69,9 @@ public final class OfflineReplicas {
    * A replica with a damaged log no longer counts as complete, so that it may replace the log. This
    * needs another live replica with all committed records: the last such replica keeps its log.
    */
-  private static void giveUp(PartitionId partition, int id, Changes changes) {
+  private static void markDamaged(PartitionId partition, int id, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().partition(partition);
-    if (othersHaveAll(changes.image(), partition, id)) {
+    if (hasOtherInSyncReplica(changes.image(), partition, id)) {
       if (!state.offline().contains(id)) {
         setOffline(partition, id, true, changes);
       }
@@ -80,7 +80,8 @@ public final class OfflineReplicas {
   }
 
   /** Returns whether another live replica is in sync. */
-  public static boolean othersHaveAll(MetadataImage image, PartitionId partition, int broker) {
+  public static boolean hasOtherInSyncReplica(
+      MetadataImage image, PartitionId partition, int broker) {
     PartitionState state = image.partition(partition);
     return state != null
         && state.replicas().contains(broker)
@@ -89,7 +90,8 @@ public final class OfflineReplicas {
             .anyMatch(member -> image.brokers().get(member).eligible());
   }
 
-  private static void setOffline(PartitionId partition, int id, boolean isOffline, Changes to) {
+  private static void setOffline(
+      PartitionId partition, int id, boolean isOffline, MetadataBatchBuilder to) {
     PartitionState state = to.image().partition(partition);
     List<Integer> offline = new ArrayList<>(state.offline());
     offline.remove((Integer) id);

@@ -20,7 +20,7 @@ final class ProducerIdBlocks {
     end = reserved;
   }
 
-  ControllerResponse give(Changes changes) {
+  ControllerResponse give(MetadataBatchBuilder changes) {
     if (next == end) {
       end = next + BLOCK;
       changes.add(new ProducerIdsGiven(end));

@@ -18,7 +18,8 @@ import java.util.Set;
 final class Reassignment {
   private Reassignment() {}
 
-  static ControllerResponse alter(AlterPartitionReassignment request, Changes changes) {
+  static ControllerResponse alter(
+      AlterPartitionReassignment request, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
     if (partitions.isEmpty()) {
       return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
@@ -53,19 +54,19 @@ final class Reassignment {
           target,
           known);
     }
-    Assignment wanted = present.to(target);
+    Assignment targetAssignment = present.to(target);
     Set<Integer> complete = new HashSet<>(state.isr());
     complete.addAll(state.elr());
-    if (!complete.isEmpty() && Collections.disjoint(complete, wanted.replicas())) {
+    if (!complete.isEmpty() && Collections.disjoint(complete, targetAssignment.replicas())) {
       return refuse(
           ErrorCode.INVALID_REPLICA_ASSIGNMENT,
           "partition %s cannot be assigned to %s: only the brokers %s have all of its records, and the assignment must keep one of them;"
               + " wait until another one is in sync",
           request.partition(),
-          wanted.replicas(),
+          targetAssignment.replicas(),
           complete);
     }
-    changes.reelect(partition, (election, before) -> election.reassign(before, wanted));
+    changes.reelect(partition, (election, before) -> election.reassign(before, targetAssignment));
     return new Done(ErrorCode.NONE);
   }
 }

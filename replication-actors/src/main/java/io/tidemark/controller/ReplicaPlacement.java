@@ -75,9 +75,14 @@ public final class ReplicaPlacement {
   }
 
   private static void choose(
-      List<Broker> ring, int wanted, int partition, int start, int shift, List<Broker> chosen) {
+      List<Broker> ring,
+      int replicaCount,
+      int partition,
+      int start,
+      int shift,
+      List<Broker> chosen) {
     List<Broker> candidates = inTurn(ring, partition, start, shift);
-    while (chosen.size() < wanted && !candidates.isEmpty()) {
+    while (chosen.size() < replicaCount && !candidates.isEmpty()) {
       Map<String, Long> used = new HashMap<>();
       chosen.forEach(broker -> used.merge(broker.rack(), 1L, Long::sum));
       Broker next =

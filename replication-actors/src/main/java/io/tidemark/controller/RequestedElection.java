@@ -14,7 +14,8 @@ import java.util.List;
 final class RequestedElection {
   private RequestedElection() {}
 
-  static ControllerResponse elect(ElectLeader request, UncleanElections unclean, Changes changes) {
+  static ControllerResponse elect(
+      ElectLeader request, UncleanElections unclean, MetadataBatchBuilder changes) {
     List<PartitionId> partitions = changes.image().partitionsOf(request.topic());
     if (request.partition() < 0 || request.partition() >= partitions.size()) {
       return refuse(
@@ -29,7 +30,7 @@ final class RequestedElection {
         : preferred(partition, changes);
   }
 
-  private static ControllerResponse preferred(PartitionId partition, Changes changes) {
+  private static ControllerResponse preferred(PartitionId partition, MetadataBatchBuilder changes) {
     int first = changes.image().partition(partition).replicas().get(0);
     changes.reelect(
         partition,
@@ -45,7 +46,7 @@ final class RequestedElection {
 
   /** The broker repeats the request until there is a leader, also at a new controller. */
   private static ControllerResponse anyReplica(
-      PartitionId partition, UncleanElections unclean, Changes changes) {
+      PartitionId partition, UncleanElections unclean, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().partition(partition);
     if (state.leader() != PartitionState.NO_LEADER) {
       return new Done(ErrorCode.NONE);

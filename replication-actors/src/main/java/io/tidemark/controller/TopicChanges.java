@@ -31,7 +31,7 @@ final class TopicChanges {
 
   private TopicChanges() {}
 
-  static ControllerResponse delete(DeleteTopic request, Changes changes) {
+  static ControllerResponse delete(DeleteTopic request, MetadataBatchBuilder changes) {
     if (changes.image().deletedTopics().contains(request.topicId())) {
       return DONE;
     }
@@ -47,14 +47,15 @@ final class TopicChanges {
         });
   }
 
-  static ControllerResponse extend(CreatePartitions request, Changes changes) {
+  static ControllerResponse extend(CreatePartitions request, MetadataBatchBuilder changes) {
     return change(
         request.topic(),
         changes,
         topic -> request.count() == topic.partitions() ? DONE : extend(topic, request, changes));
   }
 
-  private static ControllerResponse extend(Topic topic, CreatePartitions request, Changes changes) {
+  private static ControllerResponse extend(
+      Topic topic, CreatePartitions request, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     int replicas = Assignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
     NewPartitions added =
@@ -70,12 +71,12 @@ final class TopicChanges {
     return DONE;
   }
 
-  static ControllerResponse configure(AlterTopicConfigs request, Changes changes) {
+  static ControllerResponse configure(AlterTopicConfigs request, MetadataBatchBuilder changes) {
     return change(request.topic(), changes, topic -> configure(topic, request, changes));
   }
 
   private static ControllerResponse configure(
-      Topic topic, AlterTopicConfigs request, Changes changes) {
+      Topic topic, AlterTopicConfigs request, MetadataBatchBuilder changes) {
     Map<String, String> configs = new HashMap<>(topic.configs());
     request.reset().forEach(configs::remove);
     configs.putAll(request.set());
@@ -106,7 +107,7 @@ final class TopicChanges {
   }
 
   private static ControllerResponse change(
-      String name, Changes changes, Function<Topic, ControllerResponse> change) {
+      String name, MetadataBatchBuilder changes, Function<Topic, ControllerResponse> change) {
     Topic topic = name == null ? null : changes.image().topicsByName().get(name);
     if (topic == null) {
       return unknown(name);

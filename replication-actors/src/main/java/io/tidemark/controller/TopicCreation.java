@@ -39,7 +39,8 @@ public final class TopicCreation {
   private TopicCreation() {}
 
   /** Creates an internal topic, if it does not exist. */
-  static ControllerResponse createInternal(CreateInternalTopic request, Changes changes) {
+  static ControllerResponse createInternal(
+      CreateInternalTopic request, MetadataBatchBuilder changes) {
     Topic known = changes.image().topicsByName().get(request.name());
     if (known != null) {
       return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
@@ -66,7 +67,7 @@ public final class TopicCreation {
    *     because the defaults can differ between nodes and change later
    */
   static ControllerResponse create(
-      CreateTopic request, Map<String, String> defaults, Changes changes) {
+      CreateTopic request, Map<String, String> defaults, MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     String name = request.name();
     String problem = TopicName.problemOf(name);
@@ -104,7 +105,7 @@ public final class TopicCreation {
   }
 
   private static ControllerResponse place(
-      CreateTopic request, Map<String, String> defaults, Changes changes) {
+      CreateTopic request, Map<String, String> defaults, MetadataBatchBuilder changes) {
     NewPartitions partitions =
         new NewPartitions(
             request.name(),

@@ -33,7 +33,7 @@ final class UncleanElections {
   /** Maximum number of elections at the same time; others wait. */
   static final int MAX_AT_ONCE = 500;
 
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final Set<PartitionId> leaderless = new LinkedHashSet<>();
   private final Map<PartitionId, Poll> polls = new HashMap<>();
 
@@ -61,10 +61,10 @@ final class UncleanElections {
   }
 
   /**
-   * @param patienceNanos how long to wait for replicas that do not answer
+   * @param timeoutNanos how long to wait for replicas that do not answer
    */
-  UncleanElections(MetadataImage image, long patienceNanos) {
-    this.patienceNanos = patienceNanos;
+  UncleanElections(MetadataImage image, long timeoutNanos) {
+    this.timeoutNanos = timeoutNanos;
     image.partitions().forEach(this::noticed);
   }
 
@@ -101,7 +101,7 @@ final class UncleanElections {
     }
   }
 
-  void decide(Changes changes, long now, List<ControllerEffect> effects) {
+  void decide(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     Iterator<PartitionId> next = leaderless.iterator();
     for (int asked = 0; next.hasNext() && asked < MAX_AT_ONCE; ) {
       PartitionId partition = next.next();
@@ -117,7 +117,7 @@ final class UncleanElections {
         continue;
       }
       asked++;
-      Poll poll = polls.computeIfAbsent(partition, id -> new Poll(now + patienceNanos));
+      Poll poll = polls.computeIfAbsent(partition, id -> new Poll(now + timeoutNanos));
       poll.ends
           .entrySet()
           .removeIf(
@@ -142,7 +142,7 @@ final class UncleanElections {
     }
   }
 
-  private static long epochOf(int broker, Changes changes) {
+  private static long epochOf(int broker, MetadataBatchBuilder changes) {
     return changes.image().brokers().get(broker).epoch();
   }
 
@@ -163,7 +163,7 @@ final class UncleanElections {
       PartitionState state,
       int leader,
       Map<Integer, LogEnd> ends,
-      Changes changes) {
+      MetadataBatchBuilder changes) {
     List<Integer> silent = new ArrayList<>(state.replicas());
     silent.removeAll(ends.keySet());
     return ("unclean election of %s: broker %d leads in epoch %d from %s;"

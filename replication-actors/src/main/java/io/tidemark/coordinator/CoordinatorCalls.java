@@ -39,7 +39,7 @@ final class CoordinatorCalls {
   long wallClockMs;
 
   private final Map<Long, Call> calls = new LinkedHashMap<>();
-  private List<CoordinatorsEffect> effects = new ArrayList<>();
+  private List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
   private long nextRequestId;
 
   CoordinatorCalls(int self, long firstRequestId) {
@@ -50,7 +50,7 @@ final class CoordinatorCalls {
   /** Asks the replica that stores a coordinator's log. */
   <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
     effects.add(
-        new CoordinatorsEffect.Send(
+        new CoordinatorRuntimeEffect.Send(
             remember(request, answer, null, Long.MAX_VALUE), self, request));
   }
 
@@ -58,7 +58,7 @@ final class CoordinatorCalls {
   <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
     if (request instanceof ControllerRequest control) {
       effects.add(
-          new CoordinatorsEffect.AskController(
+          new CoordinatorRuntimeEffect.AskController(
               remember(request, answer, null, now + TIMEOUT_NANOS), control));
       return;
     }
@@ -71,7 +71,7 @@ final class CoordinatorCalls {
       remember(request, answer, null, now);
     } else {
       effects.add(
-          new CoordinatorsEffect.Send(
+          new CoordinatorRuntimeEffect.Send(
               remember(addressed, answer, state, now + TIMEOUT_NANOS), state.leader(), addressed));
     }
   }
@@ -102,7 +102,7 @@ final class CoordinatorCalls {
   }
 
   /** Ends the calls whose time is up, or whose receiver no longer leads. */
-  void giveUpLost() {
+  void failLostCalls() {
     for (long id : List.copyOf(calls.keySet())) {
       Call call = calls.get(id);
       boolean lost = now >= call.deadline();
@@ -111,7 +111,8 @@ final class CoordinatorCalls {
         PartitionState state = image.partition(partition);
         lost |= state == null || state.leaderEpoch() != call.leader().leaderEpoch();
         if (lost) {
-          effects.add(new CoordinatorsEffect.ForgetReplica(call.leader().leader(), partition));
+          effects.add(
+              new CoordinatorRuntimeEffect.ForgetReplica(call.leader().leader(), partition));
         }
       }
       if (lost) {
@@ -125,15 +126,15 @@ final class CoordinatorCalls {
   }
 
   void report(boolean warning, String format, Object... values) {
-    effects.add(new CoordinatorsEffect.Report(warning, format.formatted(values)));
+    effects.add(new CoordinatorRuntimeEffect.Report(warning, format.formatted(values)));
   }
 
   boolean isIdle() {
     return calls.isEmpty();
   }
 
-  List<CoordinatorsEffect> takeEffects() {
-    List<CoordinatorsEffect> taken = effects;
+  List<CoordinatorRuntimeEffect> takeEffects() {
+    List<CoordinatorRuntimeEffect> taken = effects;
     effects = new ArrayList<>();
     return taken;
   }

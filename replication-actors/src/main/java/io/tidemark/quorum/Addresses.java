@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /** The addresses of the quorum's members: the latest that each member sent, or the recorded one. */
 final class Addresses {
   private final Supplier<Voters> voters;
-  private final Map<Integer, String> said = new HashMap<>();
+  private final Map<Integer, String> advertised = new HashMap<>();
 
   Addresses(Supplier<Voters> voters) {
     this.voters = voters;
@@ -20,24 +20,24 @@ final class Addresses {
    * Records the address that a member sent. A voter may have moved, but no other member can claim
    * its ID.
    */
-  void saidBy(int id, UUID directory, String address) {
+  void advertisedBy(int id, UUID directory, String address) {
     if (!voters.get().contains(id) || voters.get().contains(id, directory)) {
-      said.put(id, address);
+      advertised.put(id, address);
     }
   }
 
   /** Records an address that another member sent. The voter's own message has priority. */
-  void saidOf(Voter voter) {
+  void learnFromPeer(Voter voter) {
     String known = of(voter.id());
     if (known == null
         || voters.get().list().contains(new Voter(voter.id(), voter.directoryId(), known))) {
-      said.put(voter.id(), voter.address());
+      advertised.put(voter.id(), voter.address());
     }
   }
 
   /** Returns null when the address is unknown. */
   String of(int id) {
-    String last = said.get(id);
+    String last = advertised.get(id);
     return last != null
         ? last
         : voters.get().list().stream()

@@ -3,8 +3,8 @@ package io.tidemark.quorum;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatches;
-import io.tidemark.replication.GatheredBatches;
 import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.PendingBatches;
 import java.nio.ByteBuffer;
 
 /**
@@ -13,14 +13,14 @@ import java.nio.ByteBuffer;
  */
 final class Appends {
   private final LogWriter writer;
-  private final GatheredBatches gathered;
+  private final PendingBatches gathered;
 
   /**
    * @param endOffset offset of the first append, after everything that the writer already has
    */
   Appends(int epoch, LogWriter writer, long endOffset) {
     this.writer = writer;
-    this.gathered = new GatheredBatches(epoch, endOffset);
+    this.gathered = new PendingBatches(epoch, endOffset);
   }
 
   /** The log end offset including all appends, durable or not. */

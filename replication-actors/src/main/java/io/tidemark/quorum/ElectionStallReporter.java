@@ -31,13 +31,13 @@ final class ElectionStallReporter {
   }
 
   /** The quorum is still forming, which needs all voters. */
-  void formingLasts(QuorumBootstrap bootstrap, QuorumStep step) {
-    lasts(() -> forming(bootstrap.missing()), step);
+  void bootstrapStalled(QuorumBootstrap bootstrap, QuorumStep step) {
+    stalled(() -> forming(bootstrap.missing()), step);
   }
 
   /** An election has ended without a majority. */
-  void electionLasts(Ballot lost, QuorumStep step) {
-    lasts(
+  void electionStalled(Ballot lost, QuorumStep step) {
+    stalled(
         () ->
             "%d of %d votes are needed, but these voters did not answer: %s"
                 .formatted(lost.needed(), lost.voters(), namesOf(lost.missing())),
@@ -45,15 +45,15 @@ final class ElectionStallReporter {
   }
 
   /** This member cannot be elected, and is looking for the leader. */
-  void searchLasts(Voters voters, QuorumStep step) {
-    lasts(
+  void leaderSearchStalled(Voters voters, QuorumStep step) {
+    stalled(
         () ->
             "no voter knows a leader; most of the voters must run: %s"
                 .formatted(namesOf(voters.without(me.self()))),
         step);
   }
 
-  private void lasts(Supplier<String> reason, QuorumStep step) {
+  private void stalled(Supplier<String> reason, QuorumStep step) {
     if (since == NONE) {
       since = step.now();
       reportAt = since + FIRST_REPORT;

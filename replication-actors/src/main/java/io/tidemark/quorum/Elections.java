@@ -6,7 +6,7 @@ import static io.tidemark.quorum.QuorumState.FORMING;
 import static io.tidemark.quorum.QuorumState.LEADER;
 import static io.tidemark.quorum.QuorumState.PROSPECTIVE;
 import static io.tidemark.quorum.QuorumState.UNATTACHED;
-import static io.tidemark.quorum.Roles.NOBODY;
+import static io.tidemark.quorum.Roles.NO_NODE;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.QuorumVote;
@@ -39,7 +39,7 @@ final class Elections {
 
   /** The order of the checks is that of docs/protocol.md. A pre-vote changes nothing here. */
   void voteArrived(long token, VoteRequest request, QuorumStep step) {
-    if (!concernsMe(request)) {
+    if (!isAddressedToMe(request)) {
       answer(token, request, ErrorCode.INCONSISTENT_VOTER_SET, false, step);
     } else if (!roles.isReachable(request.epoch(), step)
         || Epochs.isDamaged(roles.voteStore.writer().log())) {
@@ -60,7 +60,7 @@ final class Elections {
    * because this member's log may not have the voters' record yet (KIP-853). A member with an empty
    * directory does not vote: it has no log to compare, and may have voted before it was emptied.
    */
-  private boolean concernsMe(VoteRequest request) {
+  private boolean isAddressedToMe(VoteRequest request) {
     return roles.state != FORMING
         && request.voter() == me.self()
         && me.directoryId().equals(request.voterDirectory());
@@ -73,8 +73,8 @@ final class Elections {
         !newer
             && own.votedFor() == request.candidateId()
             && request.candidateDirectory().equals(own.votedDirectory());
-    boolean free = newer || again || own.votedFor() == NOBODY;
-    boolean leaderless = newer || own.leaderId() == NOBODY;
+    boolean free = newer || again || own.votedFor() == NO_NODE;
+    boolean leaderless = newer || own.leaderId() == NO_NODE;
     boolean granted = free && leaderless && isUpToDate(request);
     if (!newer && (again || !granted)) {
       answer(token, request, ErrorCode.NONE, granted, step);
@@ -83,7 +83,7 @@ final class Elections {
     QuorumVote promise =
         granted
             ? new QuorumVote(
-                request.epoch(), NOBODY, request.candidateId(), request.candidateDirectory())
+                request.epoch(), NO_NODE, request.candidateId(), request.candidateDirectory())
             : Roles.inEpoch(request.epoch());
     long standAt = roles.electionDeadline(step);
     if (!granted && roles.state == UNATTACHED) {
@@ -123,7 +123,7 @@ final class Elections {
     if (!asked
         || response.error() == ErrorCode.INCONSISTENT_VOTER_SET
         || !roles.ballot.answered(response.voter())
-        || (!response.granted() && heard(response.epoch(), response.leaderId(), step))) {
+        || (!response.granted() && observeEpoch(response.epoch(), response.leaderId(), step))) {
       return;
     }
     if (response.granted() && response.epoch() <= roles.epoch()) {
@@ -132,7 +132,7 @@ final class Elections {
     // This member has a higher epoch than the live leader, so it cannot follow that leader. It
     // must force the quorum into a newer epoch.
     boolean stranded =
-        !response.granted() && response.leaderId() != NOBODY && response.epoch() < roles.epoch();
+        !response.granted() && response.leaderId() != NO_NODE && response.epoch() < roles.epoch();
     if (roles.state == PROSPECTIVE && (stranded || roles.ballot.isWon())) {
       roles.candidate(step);
     } else if (roles.state == CANDIDATE && roles.ballot.isWon()) {
@@ -145,8 +145,8 @@ final class Elections {
    * ignores epochs without a leader. Such an epoch may belong to a single voter that never gets a
    * majority, and would separate the observer from the real leader.
    */
-  boolean heard(int epoch, int leader, QuorumStep step) {
-    boolean known = leader != NOBODY && leader != me.self();
+  boolean observeEpoch(int epoch, int leader, QuorumStep step) {
+    boolean known = leader != NO_NODE && leader != me.self();
     if (roles.state == FORMING || epoch < roles.epoch() || !roles.isReachable(epoch, step)) {
       return false;
     }
@@ -174,7 +174,7 @@ final class Elections {
    */
   void endOlderEpoch(HelloResponse response, QuorumStep step) {
     if (response.epoch() >= roles.epoch()
-        || roles.leaderId() != NOBODY
+        || roles.leaderId() != NO_NODE
         || Epochs.isDamaged(roles.voteStore.writer().log())) {
       return;
     }
@@ -184,14 +184,14 @@ final class Elections {
             new QuorumEffect.SendEnd(
                 voter.id(),
                 new EndQuorumEpoch(
-                    roles.epoch(), NOBODY, voter.directoryId(), List.of(voter.id()))));
+                    roles.epoch(), NO_NODE, voter.directoryId(), List.of(voter.id()))));
       }
     }
   }
 
   void beginArrived(BeginQuorumEpoch message, QuorumStep step) {
     if (me.directoryId().equals(message.voterDirectory())) {
-      heard(message.epoch(), message.leaderId(), step);
+      observeEpoch(message.epoch(), message.leaderId(), step);
     }
   }
 

@@ -23,7 +23,7 @@ final class FollowerRole {
   private final QuorumSettings settings;
   private final LogWriter writer;
   private final long committed;
-  private long doubtAt;
+  private long fetchDeadline;
   private boolean fetched;
   private boolean suspected;
 
@@ -174,16 +174,16 @@ final class FollowerRole {
    */
   void suspect(long standAt) {
     suspected = true;
-    doubtAt = Math.min(doubtAt, standAt);
+    fetchDeadline = Math.min(fetchDeadline, standAt);
   }
 
   /** Returns whether the leader has been silent for too long or was reported dead. */
-  boolean doubtsLeader(long now) {
-    return now >= doubtAt && !writer.isBusy();
+  boolean isFetchTimedOut(long now) {
+    return now >= fetchDeadline && !writer.isBusy();
   }
 
-  void doubtLater(long at) {
-    doubtAt = at;
+  void resetFetchTimeout(long at) {
+    fetchDeadline = at;
   }
 
   /** After a leader's death, its followers take turns within a quarter of the timeout. */
@@ -191,7 +191,7 @@ final class FollowerRole {
     if (!suspected) {
       long timeout = settings.fetchTimeoutNanos();
       int self = core.following().self();
-      doubtAt = step.now() + timeout + voters.turnOf(self, timeout / 4, step);
+      fetchDeadline = step.now() + timeout + voters.turnOf(self, timeout / 4, step);
     }
   }
 
@@ -199,7 +199,8 @@ final class FollowerRole {
     if (writer.isBusy()) {
       return Long.MAX_VALUE;
     }
-    return Math.min(doubtAt, snapshot == null ? core.nextDeadline() : snapshot.nextDeadline());
+    return Math.min(
+        fetchDeadline, snapshot == null ? core.nextDeadline() : snapshot.nextDeadline());
   }
 
   /**

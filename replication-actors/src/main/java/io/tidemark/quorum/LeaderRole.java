@@ -137,7 +137,7 @@ final class LeaderRole {
    */
   private void fetch(long token, FetchRequest request, QuorumStep step) {
     if (request.leaderEpoch() == core.epoch()) {
-      heard(request.replicaId(), request.directoryId(), step);
+      recordContact(request.replicaId(), request.directoryId(), step);
     }
     if (needsSnapshot(request)) {
       FetchResponse response = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, self, core.epoch());
@@ -181,7 +181,7 @@ final class LeaderRole {
     int size = snapshot.content().remaining();
     ErrorCode error = checkEpoch(request.leaderEpoch());
     if (error == ErrorCode.NONE) {
-      heard(request.replicaId(), request.directoryId(), step);
+      recordContact(request.replicaId(), request.directoryId(), step);
       if (size == 0 || (request.snapshotEnd() != FetchSnapshotRequest.LATEST && !isLatest)) {
         error = ErrorCode.SNAPSHOT_NOT_FOUND;
       } else if (request.position() < 0 || request.position() >= size) {
@@ -208,7 +208,7 @@ final class LeaderRole {
             content.slice(content.position() + position, length)));
   }
 
-  private void heard(int replica, UUID directory, QuorumStep step) {
+  private void recordContact(int replica, UUID directory, QuorumStep step) {
     if (voters().contains(replica, directory)) {
       contact.fetched(replica, step.now());
     }

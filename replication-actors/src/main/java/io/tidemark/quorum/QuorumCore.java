@@ -41,10 +41,10 @@ public final class QuorumCore {
   private final Deque<QuorumInput> waiting = new ArrayDeque<>();
   private final Addresses addresses;
   private boolean led;
-  private int toldLeader = Roles.NOBODY;
-  private int toldEpoch = -1;
-  private String toldAddress;
-  private long toldHighWatermark;
+  private int reportedLeader = Roles.NO_NODE;
+  private int reportedEpoch = -1;
+  private String reportedAddress;
+  private long reportedHighWatermark;
 
   public QuorumCore(QuorumMember me, QuorumSettings settings) {
     this(me, settings, new Roles(me, settings));
@@ -77,17 +77,17 @@ public final class QuorumCore {
     } else {
       waiting.add(input);
     }
-    hearWaiting(step);
+    processWaiting(step);
     if (roles.leading != null && roles.leading.isRemoved(step)) {
       roles.resign(step);
     }
-    tell(step);
+    publishChanges(step);
     return step.effects();
   }
 
-  private void hearWaiting(QuorumStep step) {
+  private void processWaiting(QuorumStep step) {
     while (isListening() && !waiting.isEmpty()) {
-      hear(waiting.poll(), step);
+      process(waiting.poll(), step);
       if (roles.following != null && roles.following.broken() != null) {
         step.add(new QuorumEffect.Fatal(roles.following.broken()));
         roles.stop(step);
@@ -105,7 +105,7 @@ public final class QuorumCore {
     return !roles.voteStore.isPending() && roles.state != QuorumState.STOPPED;
   }
 
-  private void hear(QuorumInput input, QuorumStep step) {
+  private void process(QuorumInput input, QuorumStep step) {
     if (input instanceof QuorumInput.Asked ask) {
       asked(ask.token(), ask.request(), step);
     } else if (input instanceof QuorumInput.Answered answer) {
@@ -208,7 +208,7 @@ public final class QuorumCore {
   private boolean moved(CurrentLeader current, QuorumStep step) {
     return current.leaderEpoch() > epoch()
         && (!roles.isReachable(current.leaderEpoch(), step)
-            || elections.heard(current.leaderEpoch(), current.leaderId(), step));
+            || elections.observeEpoch(current.leaderEpoch(), current.leaderId(), step));
   }
 
   private void fetchSnapshotAnswered(
@@ -234,7 +234,7 @@ public final class QuorumCore {
   }
 
   private void helloArrived(long token, HelloRequest request, QuorumStep step) {
-    addresses.saidBy(request.id(), request.directoryId(), request.address());
+    addresses.advertisedBy(request.id(), request.directoryId(), request.address());
     boolean blank =
         me.bootstrap() == Bootstrap.TOGETHER
             && voters().isEmpty()
@@ -256,47 +256,47 @@ public final class QuorumCore {
     if (!timeouts.helloAnswered()) {
       return;
     }
-    addresses.saidBy(response.id(), response.directoryId(), response.address());
-    response.voters().forEach(addresses::saidOf);
+    addresses.advertisedBy(response.id(), response.directoryId(), response.address());
+    response.voters().forEach(addresses::learnFromPeer);
     if (roles.bootstrap != null) {
       roles.form(roles.bootstrap.answered(response), step);
     } else {
-      elections.heard(response.epoch(), response.leaderId(), step);
+      elections.observeEpoch(response.epoch(), response.leaderId(), step);
       elections.endOlderEpoch(response, step);
     }
   }
 
   /** Adds effects for changes that matter to the log's users. */
-  private void tell(QuorumStep step) {
+  private void publishChanges(QuorumStep step) {
     if (roles.voteStore.isPending()) {
       return;
     }
     String address = addressOf(leaderId());
-    boolean moved = !Objects.equals(toldAddress, address);
-    if (toldLeader != leaderId() || toldEpoch != epoch() || moved) {
-      toldLeader = leaderId();
-      toldEpoch = epoch();
-      toldAddress = address;
-      if (toldLeader != Roles.NOBODY && address == null) {
+    boolean moved = !Objects.equals(reportedAddress, address);
+    if (reportedLeader != leaderId() || reportedEpoch != epoch() || moved) {
+      reportedLeader = leaderId();
+      reportedEpoch = epoch();
+      reportedAddress = address;
+      if (reportedLeader != Roles.NO_NODE && address == null) {
         // This leader became a voter in a record that this log does not have yet. Other members
         // know its address.
-        timeouts.sayHello(false, step);
+        timeouts.sendHello(false, step);
       }
-      step.add(new QuorumEffect.LeaderKnown(toldLeader, toldEpoch));
+      step.add(new QuorumEffect.LeaderKnown(reportedLeader, reportedEpoch));
     }
     LogState log = log();
-    if (log.snapshot().endOffset() > toldHighWatermark) {
-      toldHighWatermark = log.snapshot().endOffset();
+    if (log.snapshot().endOffset() > reportedHighWatermark) {
+      reportedHighWatermark = log.snapshot().endOffset();
       step.add(new QuorumEffect.SnapshotLoaded(log.snapshot()));
     }
-    if (roles.highWatermark() > toldHighWatermark) {
-      toldHighWatermark = roles.highWatermark();
-      step.add(new QuorumEffect.HighWatermarkMoved(toldHighWatermark));
+    if (roles.highWatermark() > reportedHighWatermark) {
+      reportedHighWatermark = roles.highWatermark();
+      step.add(new QuorumEffect.HighWatermarkMoved(reportedHighWatermark));
     }
     snapshots.askWhenDue(step);
     boolean usable = roles.leading != null && roles.leading.isUsable();
     if (usable && !led) {
-      step.add(new QuorumEffect.Led(roles.leading.epoch(), roles.leading.endOffset()));
+      step.add(new QuorumEffect.BecameLeader(roles.leading.epoch(), roles.leading.endOffset()));
     }
     led = usable;
   }

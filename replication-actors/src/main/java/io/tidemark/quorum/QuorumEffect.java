@@ -60,11 +60,11 @@ public sealed interface QuorumEffect {
    *
    * @param firstOffset offset of the next append, after everything that was appended so far
    */
-  record Led(int epoch, long firstOffset) implements QuorumEffect {}
+  record BecameLeader(int epoch, long firstOffset) implements QuorumEffect {}
 
   /**
-   * The leadership of that epoch has ended, even if {@code Led} was never sent. The result of
-   * uncommitted appends is unknown.
+   * The leadership of that epoch has ended, even if {@code BecameLeader} was never sent. The result
+   * of uncommitted appends is unknown.
    */
   record LostLeadership(int epoch) implements QuorumEffect {}
 

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * new role depends on, and starts the new role when the promise is durable.
  */
 class Roles {
-  static final int NOBODY = -1;
+  static final int NO_NODE = -1;
 
   private final QuorumMember me;
   private final QuorumSettings settings;
@@ -95,7 +95,7 @@ class Roles {
     return switch (state) {
       case LEADER -> me.self();
       case FOLLOWER -> voteStore.vote().leaderId();
-      default -> NOBODY;
+      default -> NO_NODE;
     };
   }
 
@@ -176,7 +176,7 @@ class Roles {
       // to lead that epoch.
       become(RESIGNED, step);
       deadline = electionDeadline(step);
-    } else if (vote.leaderId() != NOBODY) {
+    } else if (vote.leaderId() != NO_NODE) {
       follow(vote.epoch(), vote.leaderId(), step);
     } else {
       unattached(vote, electionDeadline(step), step, then -> {});
@@ -184,7 +184,7 @@ class Roles {
   }
 
   static QuorumVote inEpoch(int epoch) {
-    return new QuorumVote(epoch, NOBODY, NOBODY, null);
+    return new QuorumVote(epoch, NO_NODE, NO_NODE, null);
   }
 
   /**
@@ -206,7 +206,7 @@ class Roles {
   /** Asks for pre-votes in the current epoch (KIP-996). */
   void prospective(QuorumStep step) {
     become(PROSPECTIVE, step);
-    canvass(step);
+    startPreVote(step);
     if (ballot.isWon()) {
       candidate(step);
     } else {
@@ -216,12 +216,12 @@ class Roles {
 
   void candidate(QuorumStep step) {
     become(CANDIDATE, step);
-    QuorumVote own = new QuorumVote(epoch() + 1, NOBODY, me.self(), me.directoryId());
+    QuorumVote own = new QuorumVote(epoch() + 1, NO_NODE, me.self(), me.directoryId());
     voteStore.keep(
         own,
         step,
         then -> {
-          canvass(then);
+          startPreVote(then);
           if (ballot.isWon()) {
             lead(then);
           } else {
@@ -230,7 +230,7 @@ class Roles {
         });
   }
 
-  private void canvass(QuorumStep step) {
+  private void startPreVote(QuorumStep step) {
     ballot = new Ballot(voters);
     if (isVoter()) {
       ballot.grant(me.self());
@@ -314,7 +314,7 @@ class Roles {
   }
 
   /** Leaves the election to the other members, because this one is about to stop. */
-  void standDown(QuorumStep step) {
+  void withdrawFromElection(QuorumStep step) {
     unattached(voteStore.vote(), electionDeadline(step), step, then -> {});
   }
 

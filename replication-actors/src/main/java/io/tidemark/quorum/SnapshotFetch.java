@@ -77,7 +77,7 @@ final class SnapshotFetch {
       return null;
     }
     received.flip();
-    if (!isSound(received)) {
+    if (!isValidContent(received)) {
       String message = "rejected a damaged snapshot from broker %d; fetching it again";
       step.replicate(out -> out.add(new Report(true, message.formatted(who.leader()))));
       drop();
@@ -101,7 +101,7 @@ final class SnapshotFetch {
    * Checks the whole content. A member that stored a damaged snapshot could never start again,
    * because it has no other records.
    */
-  private static boolean isSound(ByteBuffer content) {
+  private static boolean isValidContent(ByteBuffer content) {
     try {
       RecordBatches.list(content.duplicate()).forEach(RecordBatch::validate);
       return true;

@@ -40,7 +40,7 @@ final class Timeouts {
   }
 
   void timePassed(QuorumStep step) {
-    if (roles.leaderId() != Roles.NOBODY) {
+    if (roles.leaderId() != Roles.NO_NODE) {
       stallReporter.ends();
     }
     switch (roles.state) {
@@ -58,19 +58,19 @@ final class Timeouts {
   private void due(QuorumStep step) {
     switch (roles.state) {
       case FORMING -> {
-        stallReporter.formingLasts(roles.bootstrap, step);
-        sayHello(true, step);
+        stallReporter.bootstrapStalled(roles.bootstrap, step);
+        sendHello(true, step);
         roles.deadline = step.now() + settings.helloIntervalNanos();
         roles.form(roles.bootstrap.ifAloneAndDue(step.now()), step);
       }
       case UNATTACHED -> {
-        if (mayStand()) {
+        if (mayBecomeCandidate()) {
           roles.prospective(step);
         } else {
           if (!retiring) {
-            stallReporter.searchLasts(roles.voters, step);
+            stallReporter.leaderSearchStalled(roles.voters, step);
           }
-          sayHello(false, step);
+          sendHello(false, step);
           roles.deadline = step.now() + settings.helloIntervalNanos();
         }
       }
@@ -78,12 +78,12 @@ final class Timeouts {
       default -> {
         // A candidate that lost has waited for its timeout. Before it stands again, it asks for
         // the leader. A new voter may lead whose address only other members know.
-        sayHello(false, step);
-        if (mayStand()) {
-          stallReporter.electionLasts(roles.ballot, step);
+        sendHello(false, step);
+        if (mayBecomeCandidate()) {
+          stallReporter.electionStalled(roles.ballot, step);
           roles.prospective(step);
         } else {
-          roles.standDown(step);
+          roles.withdrawFromElection(step);
         }
       }
     }
@@ -100,24 +100,24 @@ final class Timeouts {
    * A member that cannot be elected looks for the new leader, and also keeps trying the known one.
    */
   private void followerTime(QuorumStep step) {
-    boolean doubts = roles.following.doubtsLeader(step.now());
-    if (doubts && mayStand()) {
+    boolean doubts = roles.following.isFetchTimedOut(step.now());
+    if (doubts && mayBecomeCandidate()) {
       roles.prospective(step);
       return;
     }
     if (doubts) {
-      sayHello(false, step);
-      roles.following.doubtLater(step.now() + settings.helloIntervalNanos());
+      sendHello(false, step);
+      roles.following.resetFetchTimeout(step.now() + settings.helloIntervalNanos());
     }
     roles.following.timePassed(step);
   }
 
-  private boolean mayStand() {
+  private boolean mayBecomeCandidate() {
     return roles.mayBeElected() && !retiring;
   }
 
   /** Asks all members again each time, because their answers may have changed. */
-  void sayHello(boolean blank, QuorumStep step) {
+  void sendHello(boolean blank, QuorumStep step) {
     HelloRequest hello = roles.hello(blank);
     Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());
     roles.voters.list().stream().map(Voter::address).forEach(addresses::add);

@@ -40,7 +40,7 @@ final class VoteStore {
   /** Runs {@code then} when {@code next} is durable, or immediately if it already is. */
   void keep(QuorumVote next, QuorumStep step, Consumer<QuorumStep> then) {
     if (next.equals(vote)) {
-      whenQuiet(step, then);
+      whenWriterIdle(step, then);
     } else {
       vote = next;
       record(new VoteRecorded(next), step, then);
@@ -62,10 +62,10 @@ final class VoteStore {
   /** Writes the event, and runs {@code then} when it is durable. */
   void record(LogEvent event, QuorumStep step, Consumer<QuorumStep> then) {
     step.replicate(out -> writer.write(event, out));
-    whenQuiet(step, then);
+    whenWriterIdle(step, then);
   }
 
-  private void whenQuiet(QuorumStep step, Consumer<QuorumStep> then) {
+  private void whenWriterIdle(QuorumStep step, Consumer<QuorumStep> then) {
     if (writer.isBusy()) {
       continuation = then;
     } else {

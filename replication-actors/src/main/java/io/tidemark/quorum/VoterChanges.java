@@ -52,7 +52,7 @@ final class VoterChanges {
    * Returns the new voters if the change is allowed now. Otherwise answers the request and returns
    * null.
    */
-  Voters next(long asker, VoterChange change, QuorumStep step) {
+  Voters next(long requester, VoterChange change, QuorumStep step) {
     List<Voter> next = new ArrayList<>(voters.list());
     Refusal refusal;
     if (core.highWatermark() <= core.epochStart() || !isCommitted()) {
@@ -62,7 +62,7 @@ final class VoterChanges {
               "the last voter change, or the leader's epoch, is not committed yet; try again");
     } else if (change instanceof VoterChange.Add add) {
       if (voters.contains(add.voter().id(), add.voter().directoryId())) {
-        answer(asker, Refusal.NONE, step);
+        answer(requester, Refusal.NONE, step);
         return null;
       }
       next.add(add.voter());
@@ -76,7 +76,7 @@ final class VoterChanges {
       refusal = checkMajority(next, step.now());
     }
     if (refusal != Refusal.NONE) {
-      answer(asker, refusal, step);
+      answer(requester, refusal, step);
       return null;
     }
     return new Voters(next);
@@ -147,10 +147,10 @@ final class VoterChanges {
   }
 
   /** The change is in the log and is valid from now on. */
-  void appended(Voters next, long at, long asker) {
+  void appended(Voters next, long at, long requester) {
     voters = next;
     offset = at;
-    token = asker;
+    token = requester;
   }
 
   void advanced(QuorumStep step) {
@@ -171,7 +171,7 @@ final class VoterChanges {
     }
   }
 
-  private static void answer(long asker, Refusal refusal, QuorumStep step) {
-    step.add(new QuorumEffect.AnswerVoterChange(asker, refusal.error(), refusal.message()));
+  private static void answer(long requester, Refusal refusal, QuorumStep step) {
+    step.add(new QuorumEffect.AnswerVoterChange(requester, refusal.error(), refusal.message()));
   }
 }

@@ -44,7 +44,7 @@ final class LeadershipCheck {
 
   private long requestId;
   private long askAgainAt;
-  private long giveUpAt;
+  private long expiresAt;
 
   /**
    * @param firstRequestId higher than all earlier request IDs of this replica
@@ -73,7 +73,7 @@ final class LeadershipCheck {
     }
     covered = waiting.size();
     isr.electable().forEach(replica -> questions.put(++requestId, replica));
-    giveUpAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    expiresAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
     ask(step);
     settle(step);
   }
@@ -125,7 +125,7 @@ final class LeadershipCheck {
   }
 
   void timePassed(Step step) {
-    if (covered > 0 && step.now() >= giveUpAt) {
+    if (covered > 0 && step.now() >= expiresAt) {
       takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
       next(step);
     } else if (covered > 0 && step.now() >= askAgainAt) {
@@ -135,7 +135,7 @@ final class LeadershipCheck {
   }
 
   long nextDeadline() {
-    return covered == 0 ? Long.MAX_VALUE : Math.min(askAgainAt, giveUpAt);
+    return covered == 0 ? Long.MAX_VALUE : Math.min(askAgainAt, expiresAt);
   }
 
   /** All lower IDs are already used. */

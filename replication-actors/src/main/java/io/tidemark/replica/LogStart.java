@@ -42,7 +42,7 @@ final class LogStart {
   private final List<Waiting> waiting = new ArrayList<>();
 
   /** The highest start offset that is written or being written. */
-  private long wanted;
+  private long requestedStart;
 
   /** Total appended bytes at the last retention check. */
   private long checkedAtBytes;
@@ -51,7 +51,7 @@ final class LogStart {
     this.leader = leader;
     this.isr = isr;
     this.writer = writer;
-    this.wanted = writer.log().startOffset();
+    this.requestedStart = writer.log().startOffset();
     this.checkedAtBytes = writer.log().bytes();
   }
 
@@ -66,7 +66,7 @@ final class LogStart {
             ? Long.MIN_VALUE
             : wallClockMs - topic.retentionMs();
     long start = log.startAfterRetention(topic.retentionBytes(), oldest, leader.highWatermark());
-    if (start > wanted) {
+    if (start > requestedStart) {
       step.add(
           new ReplicaEffect.Report(
               false,
@@ -95,8 +95,8 @@ final class LogStart {
   }
 
   private void advance(long start, Step step) {
-    if (start > wanted) {
-      wanted = start;
+    if (start > requestedStart) {
+      requestedStart = start;
       writer.write(new LogStartAdvanced(start), step);
     }
   }

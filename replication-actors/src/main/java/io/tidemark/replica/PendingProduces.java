@@ -13,9 +13,9 @@ import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordTooLargeException;
-import io.tidemark.replication.GatheredBatches;
 import io.tidemark.replication.LeaderCore;
 import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.PendingBatches;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import java.util.ArrayDeque;
@@ -40,7 +40,7 @@ final class PendingProduces {
   private final InSyncReplicas isr;
   private final ReplicaSettings settings;
   private final LogWriter writer;
-  private final GatheredBatches gathered;
+  private final PendingBatches gathered;
   private final Deque<Waiting> forLeader = new ArrayDeque<>();
   private final Deque<Waiting> forAll = new ArrayDeque<>();
   private ProducerStates producers;
@@ -51,7 +51,7 @@ final class PendingProduces {
       LeaderCore leader, InSyncReplicas isr, ReplicaSettings settings, LogWriter writer) {
     this.leader = leader;
     this.isr = isr;
-    this.gathered = new GatheredBatches(leader.epoch(), writer.log().endOffset());
+    this.gathered = new PendingBatches(leader.epoch(), writer.log().endOffset());
     this.settings = settings;
     this.writer = writer;
     this.producers = writer.log().producers();

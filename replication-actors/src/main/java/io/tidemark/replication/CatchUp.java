@@ -19,7 +19,7 @@ final class CatchUp {
   private boolean hasCaughtUp;
 
   /** The queue in which the replica waits or has a turn; null for none. */
-  private CatchUpTurns turns;
+  private CatchUpScheduler turns;
 
   CatchUp(Throttle throttle) {
     this.throttle = throttle;
@@ -43,7 +43,7 @@ final class CatchUp {
     if (knowsLeader) {
       opensAt = Math.max(opensAt, turnAt(missing, now));
     }
-    return Math.min(opensAt, now + CatchUpTurns.LEASE_NANOS / 2);
+    return Math.min(opensAt, now + CatchUpScheduler.LEASE_NANOS / 2);
   }
 
   private long turnAt(long missing, long now) {
@@ -54,7 +54,7 @@ final class CatchUp {
   }
 
   /** Returns whether the next fetch requests only offsets and no records. */
-  boolean asksOnlyHowFar() {
+  boolean fetchesOffsetsOnly() {
     return !knowsLeader;
   }
 

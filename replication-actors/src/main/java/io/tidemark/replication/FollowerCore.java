@@ -46,7 +46,7 @@ public final class FollowerCore {
     /** A fetch is outstanding. */
     FETCHING,
     /** The fetch offset was out of range, and the follower asks the leader about its log. */
-    ASKING,
+    FETCHING_EPOCH_OFFSETS,
     /** The log is being written. */
     WRITING,
     /** Pausing after a failure, or waiting for permission to catch up. */
@@ -150,7 +150,8 @@ public final class FollowerCore {
   }
 
   public boolean isAnswerTo(long answeredId) {
-    return answeredId == requestId && (phase == Phase.FETCHING || phase == Phase.ASKING);
+    return answeredId == requestId
+        && (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS);
   }
 
   /**
@@ -186,7 +187,7 @@ public final class FollowerCore {
       }
       case FENCED_LEADER_EPOCH -> fenced();
       case OFFSET_OUT_OF_RANGE -> {
-        phase = Phase.ASKING;
+        phase = Phase.FETCHING_EPOCH_OFFSETS;
         requestId++;
         deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
         int epoch = Math.max(0, writer.log().lastEpoch());
@@ -210,8 +211,8 @@ public final class FollowerCore {
     if (advanceStart(step)) {
       return;
     }
-    Truncation.Checked checked =
-        Truncation.check(writer.log(), response.records(), who.leaderEpoch());
+    FollowerLogRules.Checked checked =
+        FollowerLogRules.check(writer.log(), response.records(), who.leaderEpoch());
     if (checked.problem() != null) {
       badBatches++;
       step.add(
@@ -252,7 +253,7 @@ public final class FollowerCore {
       return false;
     }
     waitMs = settings.fetchMaxWaitMs();
-    write(Truncation.startAt(writer.log(), start, highWatermark, who.leaderEpoch()), step);
+    write(FollowerLogRules.startAt(writer.log(), start, highWatermark, who.leaderEpoch()), step);
     return true;
   }
 
@@ -273,7 +274,7 @@ public final class FollowerCore {
       return;
     }
     leaderHighWatermark = highWatermark;
-    cut(Truncation.cutAt(log, highWatermark, epoch, endOffset), startOfLeader, step);
+    cut(FollowerLogRules.cutAt(log, highWatermark, epoch, endOffset), startOfLeader, step);
   }
 
   /**
@@ -309,7 +310,7 @@ public final class FollowerCore {
 
   public void offsetsForLeaderEpochAnswered(
       long answeredId, OffsetsForLeaderEpochResponse response, Step step) {
-    if (answeredId != requestId || phase != Phase.ASKING) {
+    if (answeredId != requestId || phase != Phase.FETCHING_EPOCH_OFFSETS) {
       return;
     }
     LogState log = writer.log();
@@ -409,7 +410,7 @@ public final class FollowerCore {
     if (step.now() < deadline) {
       return;
     }
-    if (phase == Phase.FETCHING || phase == Phase.ASKING) {
+    if (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS) {
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
@@ -441,15 +442,15 @@ public final class FollowerCore {
       return;
     }
     phase = Phase.FETCHING;
-    deadline = send(writer.log(), asksOnlyHowFar() ? 0 : waitMs, step);
+    deadline = send(writer.log(), fetchesOffsetsOnly() ? 0 : waitMs, step);
   }
 
   private long mayFetchAt(LogState withInFlight, long now) {
     return catchUp == null ? now : catchUp.opensAt(missing(withInFlight), now);
   }
 
-  private boolean asksOnlyHowFar() {
-    return catchUp != null && catchUp.asksOnlyHowFar();
+  private boolean fetchesOffsetsOnly() {
+    return catchUp != null && catchUp.fetchesOffsetsOnly();
   }
 
   /** Number of committed records that the log lacks. */
@@ -476,7 +477,7 @@ public final class FollowerCore {
                 writer.log().endOffset(),
                 withInFlight.lastEpoch(),
                 writer.log().startOffset(),
-                asksOnlyHowFar() ? 0 : settings.fetchMaxBytes(),
+                fetchesOffsetsOnly() ? 0 : settings.fetchMaxBytes(),
                 highWatermark,
                 "")));
     return step.now() + (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;

@@ -10,7 +10,10 @@ package io.tidemark.replication;
  * @param nearTurns the same limit for followers that lack only a little
  */
 public record Throttle(
-    TokenBucket toFollowers, TokenBucket fromLeaders, CatchUpTurns turns, CatchUpTurns nearTurns) {
+    TokenBucket toFollowers,
+    TokenBucket fromLeaders,
+    CatchUpScheduler turns,
+    CatchUpScheduler nearTurns) {
 
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
   private static final int MAX_TURNS = 3;
@@ -29,7 +32,7 @@ public record Throttle(
     return new Throttle(
         new TokenBucket(bytesPerSecond),
         new TokenBucket(bytesPerSecond),
-        new CatchUpTurns(turns),
-        new CatchUpTurns(MAX_TURNS));
+        new CatchUpScheduler(turns),
+        new CatchUpScheduler(MAX_TURNS));
   }
 }

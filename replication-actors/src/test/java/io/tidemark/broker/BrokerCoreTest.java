@@ -167,9 +167,9 @@ class BrokerCoreTest {
     give(new BrokerInput.ReplicaFailed(BAD, -1, "a bit flipped", true));
 
     passTo(1_100);
-    assertTrue(effects.contains(new BrokerEffect.SetAside(BAD)));
-    give(new BrokerInput.WasSetAside(BAD));
-    assertTrue(effects.contains(new BrokerEffect.DeleteAside(BAD)));
+    assertTrue(effects.contains(new BrokerEffect.QuarantineLog(BAD)));
+    give(new BrokerInput.LogQuarantined(BAD));
+    assertTrue(effects.contains(new BrokerEffect.DeleteQuarantined(BAD)));
     effects.clear();
     passTo(5_000);
 
@@ -204,7 +204,7 @@ class BrokerCoreTest {
                 both, List.of(4), List.of(), 4, 3, 3, false, List.of(), List.of(), List.of(SELF))));
     give(new BrokerInput.TimePassed());
     give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
-    give(new BrokerInput.WasSetAside(BAD));
+    give(new BrokerInput.LogQuarantined(BAD));
 
     List<BrokerEffect> repair =
         effects.stream()
@@ -214,7 +214,7 @@ class BrokerCoreTest {
     assertEquals(3, repair.size(), repair.toString());
     assertTrue(
         ((BrokerEffect.Report) repair.get(0)).message().contains("partition 0 of topic 'orders'"));
-    assertEquals(new BrokerEffect.SetAside(BAD), repair.get(1));
+    assertEquals(new BrokerEffect.QuarantineLog(BAD), repair.get(1));
     assertTrue(
         ((BrokerEffect.Report) repair.get(2)).message().contains("partition 0 of topic 'orders'"));
     assertEquals(BAD, views().get(views().size() - 1));
@@ -223,21 +223,21 @@ class BrokerCoreTest {
   @Test
   void a_damaged_log_is_not_set_aside_by_metadata_that_are_older_than_the_newest() {
     List<Integer> both = List.of(SELF, 4);
-    PartitionState givenUp =
+    PartitionState abandoned =
         new PartitionState(
             both, List.of(4), List.of(), 4, 2, 2, false, List.of(), List.of(), List.of(SELF));
-    apply(new MetadataRecord.PartitionChanged(BAD, givenUp));
+    apply(new MetadataRecord.PartitionChanged(BAD, abandoned));
     MetadataImage older = image;
     apply(led(BAD, 3, List.of()));
 
     give(new BrokerInput.ReplicaFailed(BAD, 3, "a bit flipped", true));
     give(new BrokerInput.MetadataChanged(older));
     passTo(10_000);
-    assertTrue(effects.stream().noneMatch(BrokerEffect.SetAside.class::isInstance));
+    assertTrue(effects.stream().noneMatch(BrokerEffect.QuarantineLog.class::isInstance));
 
-    apply(new MetadataRecord.PartitionChanged(BAD, givenUp));
+    apply(new MetadataRecord.PartitionChanged(BAD, abandoned));
     passTo(12_000);
-    assertTrue(effects.contains(new BrokerEffect.SetAside(BAD)));
+    assertTrue(effects.contains(new BrokerEffect.QuarantineLog(BAD)));
   }
 
   @Test

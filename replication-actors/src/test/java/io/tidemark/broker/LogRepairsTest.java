@@ -47,7 +47,7 @@ class LogRepairsTest {
 
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
     repairs.step(image, 0, out);
-    assertEquals(List.of(new BrokerEffect.SetAside(ID)), out);
+    assertEquals(List.of(new BrokerEffect.QuarantineLog(ID)), out);
   }
 
   @Test
@@ -58,16 +58,17 @@ class LogRepairsTest {
     assertEquals(List.of(ID), repairs.step(image, 0, out));
     assertTrue(repairs.hasBegun(ID));
     assertEquals(List.of(), repairs.step(image, LogRepairs.AGAIN_NANOS, out));
-    repairs.isSetAside(ID);
+    repairs.isQuarantined(ID);
 
-    assertEquals(List.of(new BrokerEffect.SetAside(ID), new BrokerEffect.SetAside(ID)), out);
+    assertEquals(
+        List.of(new BrokerEffect.QuarantineLog(ID), new BrokerEffect.QuarantineLog(ID)), out);
     assertFalse(repairs.hasBegun(ID));
   }
 
   @Test
   void a_full_disk_gets_the_room_of_the_old_log_back_while_another_replica_has_all_records() {
     repairs.found(ID);
-    repairs.isSetAside(ID);
+    repairs.isQuarantined(ID);
 
     state(PartitionState.NO_LEADER, List.of(), List.of(OTHER), List.of());
     assertEquals(List.of(), repairs.makeRoom(image, out));
@@ -75,7 +76,7 @@ class LogRepairsTest {
     assertEquals(List.of(ID), repairs.makeRoom(image, out));
     assertEquals(List.of(), repairs.makeRoom(image, out));
 
-    assertEquals(List.of(new BrokerEffect.DeleteAside(ID)), out);
+    assertEquals(List.of(new BrokerEffect.DeleteQuarantined(ID)), out);
   }
 
   @Test
@@ -83,7 +84,7 @@ class LogRepairsTest {
     repairs.found(ID);
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
     repairs.step(image, 0, out);
-    repairs.isSetAside(ID);
+    repairs.isQuarantined(ID);
     out.clear();
 
     repairs.step(image, 1, out);
@@ -92,6 +93,6 @@ class LogRepairsTest {
     repairs.step(image, 2, out);
     repairs.step(image, 3, out);
 
-    assertEquals(List.of(new BrokerEffect.DeleteAside(ID)), out);
+    assertEquals(List.of(new BrokerEffect.DeleteQuarantined(ID)), out);
   }
 }

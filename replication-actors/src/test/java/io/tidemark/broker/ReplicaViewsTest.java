@@ -69,7 +69,7 @@ class ReplicaViewsTest {
 
     assertEquals(Map.of(2, new Peer(1, true, "")), view.peers());
     assertEquals(0, view.brokerEpoch());
-    assertTrue(views.due(image, 0, ReplicaViews.TELL_AGAIN_NANOS * 5).isEmpty());
+    assertTrue(views.due(image, 0, ReplicaViews.RESEND_NANOS * 5).isEmpty());
   }
 
   @Test
@@ -77,8 +77,8 @@ class ReplicaViewsTest {
     topic();
     views.due(image, 0, 0);
 
-    assertTrue(views.due(image, 0, ReplicaViews.TELL_AGAIN_NANOS - 1).isEmpty());
-    assertFalse(views.due(image, 0, ReplicaViews.TELL_AGAIN_NANOS).isEmpty());
+    assertTrue(views.due(image, 0, ReplicaViews.RESEND_NANOS - 1).isEmpty());
+    assertFalse(views.due(image, 0, ReplicaViews.RESEND_NANOS).isEmpty());
   }
 
   @Test
@@ -127,16 +127,16 @@ class ReplicaViewsTest {
   void a_replica_that_is_not_assigned_here_any_more_goes_until_it_is_gone() {
     topic();
     views.due(image, 0, 0);
-    views.unwanted(image, 0, 0).forEach(views::removed);
+    views.obsolete(image, 0, 0).forEach(views::removed);
 
     moveAway(1);
 
     assertTrue(views.due(image, 0, 1).isEmpty());
-    assertEquals(List.of(PARTITION), views.unwanted(image, 0, 1));
-    assertEquals(List.of(), views.unwanted(image, 0, 2));
-    assertEquals(List.of(PARTITION), views.unwanted(image, 0, 1 + ReplicaViews.TELL_AGAIN_NANOS));
+    assertEquals(List.of(PARTITION), views.obsolete(image, 0, 1));
+    assertEquals(List.of(), views.obsolete(image, 0, 2));
+    assertEquals(List.of(PARTITION), views.obsolete(image, 0, 1 + ReplicaViews.RESEND_NANOS));
     views.removed(PARTITION);
-    assertEquals(List.of(), views.unwanted(image, 0, 5 * ReplicaViews.TELL_AGAIN_NANOS));
+    assertEquals(List.of(), views.obsolete(image, 0, 5 * ReplicaViews.RESEND_NANOS));
   }
 
   @Test
@@ -144,11 +144,11 @@ class ReplicaViewsTest {
     topic();
     views.due(image, 0, 0);
     moveAway(1);
-    views.unwanted(image, 0, 1);
+    views.obsolete(image, 0, 1);
 
     apply(state(2));
 
-    assertFalse(views.unwanted(image, 0, 5 * ReplicaViews.TELL_AGAIN_NANOS).contains(PARTITION));
+    assertFalse(views.obsolete(image, 0, 5 * ReplicaViews.RESEND_NANOS).contains(PARTITION));
     assertEquals(2, views.due(image, 0, 2).get(PARTITION).state().partitionEpoch());
   }
 
@@ -156,21 +156,21 @@ class ReplicaViewsTest {
   void data_of_a_replica_that_was_moved_away_while_this_broker_was_down_goes() {
     topic();
 
-    assertEquals(List.of(STORED), views.unwanted(image, 0, 0));
+    assertEquals(List.of(STORED), views.obsolete(image, 0, 0));
   }
 
   @Test
   void data_of_a_topic_that_this_cluster_does_not_know_stays() {
     topic();
 
-    assertFalse(views.unwanted(image, 0, 0).contains(FOREIGN));
+    assertFalse(views.obsolete(image, 0, 0).contains(FOREIGN));
   }
 
   @Test
   void nothing_goes_before_the_metadata_knows_this_incarnation() {
     topic();
 
-    assertEquals(List.of(), views.unwanted(image, 9, 0));
+    assertEquals(List.of(), views.obsolete(image, 9, 0));
   }
 
   @Test
@@ -181,9 +181,9 @@ class ReplicaViewsTest {
     apply(new TopicCreated("orders", TOPIC, Map.of()));
     apply(state(0));
     views.due(image, 0, 0);
-    views.unwanted(image, 0, 0).forEach(views::removed);
+    views.obsolete(image, 0, 0).forEach(views::removed);
 
-    assertEquals(Map.of(), views.due(older, 0, 5 * ReplicaViews.TELL_AGAIN_NANOS));
-    assertEquals(List.of(), views.unwanted(older, 0, 5 * ReplicaViews.TELL_AGAIN_NANOS));
+    assertEquals(Map.of(), views.due(older, 0, 5 * ReplicaViews.RESEND_NANOS));
+    assertEquals(List.of(), views.obsolete(older, 0, 5 * ReplicaViews.RESEND_NANOS));
   }
 }

@@ -42,7 +42,7 @@ class ControllerInvariantsTest {
     private final Map<Integer, Integer> incarnations = new HashMap<>();
     private final Map<PartitionId, PartitionState> before = new HashMap<>();
     private final Map<PartitionId, Map<Integer, Integer>> leaders = new HashMap<>();
-    private final Map<PartitionId, LogGhost> logs = new HashMap<>();
+    private final Map<PartitionId, ReplicaLogOracle> logs = new HashMap<>();
 
     private final List<PartitionId> partitions = new ArrayList<>();
     private int quorumEpoch = 1;
@@ -56,7 +56,7 @@ class ControllerInvariantsTest {
                 TopicConfig.MIN_INSYNC_REPLICAS, String.valueOf(1 + random.nextInt(3)),
                 TopicConfig.UNCLEAN_LEADER_ELECTION, String.valueOf(topic == 3));
         partitions.add(controller.create("t" + topic, 1 + random.nextInt(4), configs));
-        logs.put(partitions.get(topic), new LogGhost());
+        logs.put(partitions.get(topic), new ReplicaLogOracle());
       }
     }
 
@@ -148,11 +148,12 @@ class ControllerInvariantsTest {
       assertTrue(state.replicas().containsAll(state.adding()), "adding: " + state);
       assertTrue(state.replicas().containsAll(state.removing()), "removing: " + state);
       assertTrue(Collections.disjoint(state.adding(), state.removing()), "both: " + state);
-      List<Integer> wanted = new ArrayList<>(state.replicas());
-      wanted.removeAll(state.removing());
-      assertFalse(wanted.isEmpty(), "nothing wanted: " + state);
-      boolean reassigned = wanted.size() < state.replicas().size() || !state.adding().isEmpty();
-      assertFalse(reassigned && state.isr().containsAll(wanted), "not completed: " + state);
+      List<Integer> targetReplicas = new ArrayList<>(state.replicas());
+      targetReplicas.removeAll(state.removing());
+      assertFalse(targetReplicas.isEmpty(), "nothing wanted: " + state);
+      boolean reassigned =
+          targetReplicas.size() < state.replicas().size() || !state.adding().isEmpty();
+      assertFalse(reassigned && state.isr().containsAll(targetReplicas), "not completed: " + state);
       for (int member : state.isr()) {
         assertFalse(controller.image.brokers().get(member).fenced(), "fenced in ISR: " + state);
       }

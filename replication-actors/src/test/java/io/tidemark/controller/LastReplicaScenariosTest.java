@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class LastReplicaScenariosTest {
-  private static final long PATIENCE_NANOS = ControllerSettings.DEFAULT.sessionTimeout().toNanos();
+  private static final long TIMEOUT_NANOS = ControllerSettings.DEFAULT.sessionTimeout().toNanos();
 
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
 
@@ -119,9 +119,9 @@ class LastReplicaScenariosTest {
 
     controller.tick();
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    controller.tickAt(asked + PATIENCE_NANOS - 1);
+    controller.tickAt(asked + TIMEOUT_NANOS - 1);
     assertEquals(PartitionState.NO_LEADER, controller.state(partition).leader());
-    controller.tickAt(asked + PATIENCE_NANOS);
+    controller.tickAt(asked + TIMEOUT_NANOS);
 
     assertEquals(2, controller.state(partition).leader());
     assertTrue(controller.warnings.get(0).contains("no answer from: [1, 3]"));
@@ -151,7 +151,7 @@ class LastReplicaScenariosTest {
     controller.restart(2, 3, false);
     controller.die(3);
 
-    controller.tickAt(controller.now + PATIENCE_NANOS);
+    controller.tickAt(controller.now + TIMEOUT_NANOS);
 
     assertEquals(1, controller.state(partition).leader());
   }

@@ -229,9 +229,9 @@ class ReassignmentTest {
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(0, 9));
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(0, 0));
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign());
-    AlterPartitionReassignment nobody =
+    AlterPartitionReassignment noReplicas =
         new AlterPartitionReassignment("orders", 0, Arrays.asList(1, null));
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, controller.error(nobody));
+    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, controller.error(noReplicas));
   }
 
   @Test

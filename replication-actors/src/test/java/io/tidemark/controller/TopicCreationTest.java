@@ -150,7 +150,7 @@ class TopicCreationTest {
 
   @Test
   void whatATopicDoesNotSayIsWrittenIntoItFromTheDefaultsOfThatMoment() {
-    Changes changes = new Changes(controller.image);
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(controller.image);
 
     TopicCreation.create(
         new CreateTopic(

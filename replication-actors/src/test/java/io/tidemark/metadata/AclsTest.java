@@ -15,7 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.AclChanges;
-import io.tidemark.controller.Changes;
+import io.tidemark.controller.MetadataBatchBuilder;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest.AlterAcls;
 import java.util.List;
@@ -27,7 +27,7 @@ class AclsTest {
   private static final String HOST = "10.0.0.1";
   private static final Acl READS = Acl.allow(ALICE, READ, TOPIC, "orders");
 
-  private final Changes changes = new Changes(MetadataImage.EMPTY);
+  private final MetadataBatchBuilder changes = new MetadataBatchBuilder(MetadataImage.EMPTY);
 
   private ErrorCode create(Acl... acls) {
     return AclChanges.alter(new AlterAcls(List.of(acls), List.of()), changes).error();

@@ -40,7 +40,7 @@ class LeadingTest {
     leader.give(fetched(2, directory(2), 0));
     assertFalse(leader.core.isLeader());
     leader.give(fetched(2, directory(2), 1));
-    assertEquals(new QuorumEffect.Led(1, 1), leader.only(QuorumEffect.Led.class));
+    assertEquals(new QuorumEffect.BecameLeader(1, 1), leader.only(QuorumEffect.BecameLeader.class));
     assertEquals(1, leader.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
     assertTrue(leader.core.isLeader());
   }

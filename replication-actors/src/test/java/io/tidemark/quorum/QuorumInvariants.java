@@ -17,7 +17,7 @@ import java.util.UUID;
 final class QuorumInvariants {
   private final QuorumSimulation simulation;
   private final Map<Integer, UUID> leaders = new HashMap<>();
-  private final Map<Integer, Long> toldHighWatermarks = new HashMap<>();
+  private final Map<Integer, Long> reportedHighWatermarks = new HashMap<>();
   private final Map<Integer, Integer> epochs = new HashMap<>();
   private final List<String> committed = new ArrayList<>();
   private final Set<List<Voter>> known = new HashSet<>();
@@ -36,7 +36,7 @@ final class QuorumInvariants {
   }
 
   void restarted(Node node) {
-    toldHighWatermarks.remove(node.id);
+    reportedHighWatermarks.remove(node.id);
     epochs.remove(node.id);
   }
 
@@ -50,14 +50,14 @@ final class QuorumInvariants {
         changedByOne(node);
       } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
         committedUpTo(node, moved.highWatermark());
-      } else if (effect instanceof QuorumEffect.Led led) {
+      } else if (effect instanceof QuorumEffect.BecameLeader led) {
         holdsAllCommitted(node, led.epoch());
       } else if (effect instanceof QuorumEffect.Replicate replicate
           && replicate.effect() instanceof ReplicaEffect.Persist persist) {
         if (persist.event() instanceof VotersRecorded recorded) {
           knownVoters(node, recorded.voters());
         } else if (persist.event() instanceof LogTruncated cut
-            && cut.endOffset() < toldHighWatermarks.getOrDefault(node.id, 0L)) {
+            && cut.endOffset() < reportedHighWatermarks.getOrDefault(node.id, 0L)) {
           fail(node, "truncates to " + cut.endOffset() + ", below its high watermark");
         }
       }
@@ -106,22 +106,22 @@ final class QuorumInvariants {
 
   /** A snapshot stands for exactly what was committed. */
   private void isCommitted(Node node, long endOffset) {
-    long told = toldHighWatermarks.getOrDefault(node.id, 0L);
-    if (endOffset < told || endOffset > committed.size()) {
-      fail(node, "loads a snapshot up to " + endOffset + " at high watermark " + told);
+    long reported = reportedHighWatermarks.getOrDefault(node.id, 0L);
+    if (endOffset < reported || endOffset > committed.size()) {
+      fail(node, "loads a snapshot up to " + endOffset + " at high watermark " + reported);
     }
     if (!node.applied.subList(0, (int) endOffset).equals(committed.subList(0, (int) endOffset))) {
       fail(node, "loads a snapshot with other records than the committed ones");
     }
-    toldHighWatermarks.put(node.id, endOffset);
+    reportedHighWatermarks.put(node.id, endOffset);
   }
 
   private void committedUpTo(Node node, long highWatermark) {
-    long told = toldHighWatermarks.getOrDefault(node.id, 0L);
-    if (highWatermark < told) {
-      fail(node, "its high watermark went back from " + told + " to " + highWatermark);
+    long reported = reportedHighWatermarks.getOrDefault(node.id, 0L);
+    if (highWatermark < reported) {
+      fail(node, "its high watermark went back from " + reported + " to " + highWatermark);
     }
-    for (long offset = told; offset < highWatermark; offset++) {
+    for (long offset = reported; offset < highWatermark; offset++) {
       String record = node.disk.identity(offset);
       if (record == null) {
         fail(node, "calls offset " + offset + " committed, which is not on its disk");
@@ -135,7 +135,7 @@ final class QuorumInvariants {
         committed.add(record);
       }
     }
-    toldHighWatermarks.put(node.id, highWatermark);
+    reportedHighWatermarks.put(node.id, highWatermark);
   }
 
   private void isFlushedByMajority(Node node, long offset, String record) {

@@ -295,10 +295,10 @@ final class QuorumSimulation {
     if (effect instanceof QuorumEffect.AnswerVote answer) {
       return answer.response().granted() && !answer.response().preVote() ? 10 * crashHazard : 0;
     }
-    boolean tells =
+    boolean sendsMessage =
         effect instanceof QuorumEffect.HighWatermarkMoved
             || effect instanceof QuorumEffect.SendBegin;
-    return tells ? crashHazard : 0;
+    return sendsMessage ? crashHazard : 0;
   }
 
   private void crashBriefly(Node node, int incarnation) {

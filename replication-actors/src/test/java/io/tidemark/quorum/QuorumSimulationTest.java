@@ -96,7 +96,7 @@ class QuorumSimulationTest {
     try {
       QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
       QuorumSimulation simulation = new QuorumSimulation(seed, voters, 1, settings);
-      new QuorumTrouble(simulation, new Random(seed), voters, seed % 3 == 0).run();
+      new QuorumFaultInjector(simulation, new Random(seed), voters, seed % 3 == 0).run();
       recovers(simulation);
       for (Node node : simulation.nodes()) {
         snapshotsLoaded += node.effects(QuorumEffect.SnapshotLoaded.class).size();

@@ -59,7 +59,7 @@ public final class QuorumStory implements Story {
       return " asks %d for a %s in epoch %d".formatted(vote.to(), kind, vote.request().epoch());
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
       return answer.response().granted() ? " grants it" : " refuses it";
-    } else if (effect instanceof QuorumEffect.Led led) {
+    } else if (effect instanceof QuorumEffect.BecameLeader led) {
       return " leads epoch " + led.epoch();
     } else if (effect instanceof QuorumEffect.LostLeadership lost) {
       return " no longer leads epoch " + lost.epoch();

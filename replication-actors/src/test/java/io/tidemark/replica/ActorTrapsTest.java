@@ -208,7 +208,7 @@ class ActorTrapsTest {
         .orElseThrow();
   }
 
-  private <T extends BrokerMessage> T told(Class<T> type) {
+  private <T extends BrokerMessage> T expectSent(Class<T> type) {
     return broker
         .fishForMessage(
             Duration.ofSeconds(20),
@@ -308,7 +308,7 @@ class ActorTrapsTest {
   void trap_c_an_ask_that_times_out_may_have_been_done_so_the_leader_goes_on_waiting() {
     lead(0, SELF);
     fetchAsPeer(0, 0, -1);
-    BrokerMessage.AskController ask = told(BrokerMessage.AskController.class);
+    BrokerMessage.AskController ask = expectSent(BrokerMessage.AskController.class);
     assertEquals(2, ((AlterPartition) ask.request()).isr().size());
 
     ask.replyTo()
@@ -316,7 +316,7 @@ class ActorTrapsTest {
             new BrokerMessage.ControllerAnswered(
                 ask.requestId(),
                 new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "unknown")));
-    BrokerMessage.AskController again = told(BrokerMessage.AskController.class);
+    BrokerMessage.AskController again = expectSent(BrokerMessage.AskController.class);
     produce(Acks.ALL, batch("m"));
     awaitDescribed(it -> assertEquals(1, it.endOffset()));
 
@@ -373,7 +373,7 @@ class ActorTrapsTest {
 
     assertEquals(ErrorCode.NONE, answer().error());
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
-    assertEquals(0, told(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    assertEquals(0, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
   }
 
@@ -385,7 +385,7 @@ class ActorTrapsTest {
     FetchResponse records = FetchResponse.of(0, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
     fetch.replyTo().tell(new ReplicaMessage.Reply(fetch.requestId(), records));
 
-    assertEquals(-1, told(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    assertEquals(-1, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
   }
 
@@ -413,7 +413,7 @@ class ActorTrapsTest {
     produce(Acks.LEADER, batch("lost"));
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, answer().error());
     produce(Acks.LEADER, batch("later"));
-    assertEquals(0, told(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    assertEquals(0, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
     broker.expectTerminated(replica);
     produced.expectNoMessage(Duration.ZERO);
     disk.repair();

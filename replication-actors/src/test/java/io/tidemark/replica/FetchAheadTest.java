@@ -223,9 +223,9 @@ class FetchAheadTest {
 
     assertEquals(1, b.end());
     assertFalse(b.disk.isWriting());
-    FetchRequest anew = requestIn(fetch());
-    assertEquals(1, anew.ackOffset());
-    assertEquals(2, anew.leaderEpoch());
+    FetchRequest repeatedFetch = requestIn(fetch());
+    assertEquals(1, repeatedFetch.ackOffset());
+    assertEquals(2, repeatedFetch.leaderEpoch());
   }
 
   @Test

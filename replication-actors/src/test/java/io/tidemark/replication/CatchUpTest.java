@@ -24,11 +24,12 @@ class CatchUpTest {
   private final ReplicaScenario scenario = new ReplicaScenario(A, B);
   private final ScenarioReplica a = scenario.replica(A);
   private final ScenarioReplica b = scenario.replica(B);
-  private final CatchUpTurns turns = new CatchUpTurns(1);
+  private final CatchUpScheduler turns = new CatchUpScheduler(1);
 
   @BeforeEach
   void committedRecords() {
-    b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), new CatchUpTurns(1), turns);
+    b.throttle =
+        new Throttle(new TokenBucket(0), new TokenBucket(0), new CatchUpScheduler(1), turns);
     a.with(0, "1").with(0, "2").with(0, "3").withHighWatermark(3);
   }
 
@@ -154,7 +155,7 @@ class CatchUpTest {
 
   @Test
   void whoever_lacks_little_does_not_wait_behind_those_that_lack_much() {
-    CatchUpTurns far = new CatchUpTurns(1);
+    CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
     lead();
@@ -165,7 +166,7 @@ class CatchUpTest {
 
   @Test
   void whoever_lacks_much_waits_with_its_like() {
-    CatchUpTurns far = new CatchUpTurns(1);
+    CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
     a.upTo(4 + CatchUp.NEAR_RECORDS, 0).withHighWatermark(4 + CatchUp.NEAR_RECORDS);
@@ -179,7 +180,7 @@ class CatchUpTest {
   @Test
   void a_closed_throttle_does_not_cost_the_turn() {
     TokenBucket bucket = new TokenBucket(1);
-    b.throttle = new Throttle(new TokenBucket(0), bucket, new CatchUpTurns(1), turns);
+    b.throttle = new Throttle(new TokenBucket(0), bucket, new CatchUpScheduler(1), turns);
     lead();
     scenario.deliver(fetch());
     bucket.take(60, scenario.now());

@@ -54,7 +54,7 @@ class EpochScenariosTest {
     scenario.pump();
 
     FetchResponse answer = scenario.fetchAs(A, B, 2, 0);
-    scenario.tellAll();
+    scenario.sendViews();
     scenario.settle();
 
     assertEquals(new Diverging(0, 1), answer.diverging());
@@ -66,7 +66,7 @@ class EpochScenariosTest {
   void s03_after_a_fast_fail_over_the_follower_cuts_to_where_its_own_epoch_ended() {
     a.upTo(5, 0).upTo(7, 0).upTo(9, 2);
     b.upTo(5, 0).upTo(9, 1);
-    assertEquals(5, Truncation.cutAt(b.disk.state(), 0, 0, 7));
+    assertEquals(5, FollowerLogRules.cutAt(b.disk.state(), 0, 0, 7));
 
     scenario.elect(A, 2, A);
     scenario.settle();

@@ -71,13 +71,13 @@ public final class ReplicaScenario {
     }
   }
 
-  private record Asker(int replica, long requestId) {}
+  private record Requester(int replica, long requestId) {}
 
   public final Deque<Packet> network = new ArrayDeque<>();
   public final Deque<Proposal> proposals = new ArrayDeque<>();
   public Consumer<Packet> onSend = packet -> {};
   private final Map<Integer, ScenarioReplica> replicas = new LinkedHashMap<>();
-  private final Map<Long, Asker> pendingRequests = new HashMap<>();
+  private final Map<Long, Requester> pendingRequests = new HashMap<>();
   private final Map<Long, ReplicaResponse> answers = new HashMap<>();
   private final ReplicaSettings settings;
   private PartitionState state;
@@ -131,7 +131,7 @@ public final class ReplicaScenario {
   /** The controller (re)writes the leader and the ISR; whoever is up and connected hears of it. */
   public void elect(int leader, int leaderEpoch, Integer... isr) {
     decide(leader, leaderEpoch, isr);
-    tellAll();
+    sendViews();
   }
 
   /** Like {@link #elect}, but nobody has heard of it yet. */
@@ -158,7 +158,7 @@ public final class ReplicaScenario {
             leaderEpoch,
             state.partitionEpoch() + 1,
             true);
-    tellAll();
+    sendViews();
   }
 
   /** The replica leaves the ISR for the ELR: it has all that is committed. */
@@ -173,10 +173,10 @@ public final class ReplicaScenario {
             state.leaderEpoch(),
             state.partitionEpoch() + 1,
             false);
-    tellAll();
+    sendViews();
   }
 
-  void tellAll() {
+  void sendViews() {
     replicas.values().stream().filter(r -> r.core == null).forEach(this::start);
     replicas.values().stream().filter(r -> r.up && !r.isolated).forEach(r -> tell(r.id));
   }
@@ -212,7 +212,7 @@ public final class ReplicaScenario {
   public void restart(int id) {
     replicas.get(id).brokerEpoch++;
     start(replicas.get(id));
-    tellAll();
+    sendViews();
   }
 
   public void isolate(int id) {
@@ -251,7 +251,7 @@ public final class ReplicaScenario {
     if (effect instanceof ReplicaEffect.Persist persist) {
       replica.disk.begin(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
-      pendingRequests.put(nextToken, new Asker(replica.id, send.requestId()));
+      pendingRequests.put(nextToken, new Requester(replica.id, send.requestId()));
       transmit(replica.id, send.to(), asked(nextToken++, send.request(), false));
     } else if (effect instanceof ReplicaEffect.Answer answer) {
       answered(replica.id, answer.token(), answer.response());
@@ -280,7 +280,7 @@ public final class ReplicaScenario {
   }
 
   private void answered(int from, long token, ReplicaResponse response) {
-    Asker caller = pendingRequests.remove(token);
+    Requester caller = pendingRequests.remove(token);
     if (caller == null) {
       answers.put(token, response);
     } else {

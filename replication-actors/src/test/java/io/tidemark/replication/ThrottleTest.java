@@ -199,7 +199,7 @@ class ThrottleTest {
   }
 
   private static int turns(int processors) {
-    CatchUpTurns turns = Throttle.at(0, processors).turns();
+    CatchUpScheduler turns = Throttle.at(0, processors).turns();
     int given = 0;
     while (turns.opensAt(new Object(), 0) <= 0) {
       given++;

@@ -13,7 +13,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.ReplicaInput;
-import io.tidemark.replication.CatchUpTurns;
+import io.tidemark.replication.CatchUpScheduler;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
@@ -39,7 +39,7 @@ final class BrokerShell {
   private final Throttle throttle;
   private final Map<PartitionId, ReplicaShell> replicas = new LinkedHashMap<>();
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
-  private final Set<PartitionId> settingAside = new HashSet<>();
+  private final Set<PartitionId> quarantining = new HashSet<>();
 
   /** How to send a copy of what was last asked of the controller about a partition. */
   private final Map<PartitionId, Runnable> proposed = new HashMap<>();
@@ -48,13 +48,13 @@ final class BrokerShell {
   private final SessionShell sessions;
 
   /** Null in profiles without coordinators. */
-  final CoordinatorsShell coordinators;
+  final CoordinatorRuntimeShell coordinators;
 
   private int controller = -1;
   private long nextToken;
-  private final Deque<Runnable> viewsUnderWay = new ArrayDeque<>();
-  private long toldAt;
-  private long heardAt;
+  private final Deque<Runnable> viewsInFlight = new ArrayDeque<>();
+  private long viewDeliveredAt;
+  private long lastReceivedAt;
 
   BrokerShell(Node node, boolean clean, List<PartitionId> lost) {
     this.node = node;
@@ -64,8 +64,8 @@ final class BrokerShell {
         new Throttle(
             new TokenBucket(bytes),
             new TokenBucket(bytes),
-            new CatchUpTurns(sim.shape.catchUps()),
-            new CatchUpTurns(sim.shape.catchUps()));
+            new CatchUpScheduler(sim.shape.catchUps()),
+            new CatchUpScheduler(sim.shape.catchUps()));
     this.core =
         sim.rules.broker(
             new BrokerCore.Setup(
@@ -74,17 +74,17 @@ final class BrokerShell {
                     sim.chance.uuid(),
                     node.directory(),
                     null,
-                    Shape.address(node.id),
+                    ClusterTopology.address(node.id),
                     0,
                     "rack" + node.id % 2,
                     1 << 20,
                     clean,
                     lost),
                 node.stored(),
-                node.aside(),
+                node.quarantined(),
                 sim.shape.voters(),
                 sim.chance::uuid));
-    this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorsShell(this) : null;
+    this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorRuntimeShell(this) : null;
     this.sessions = sim.profile == Profile.LEASES ? new SessionShell(this) : null;
   }
 
@@ -126,7 +126,7 @@ final class BrokerShell {
    * then a heartbeat that was lost before may still cost this broker its session.
    */
   boolean isInTouch() {
-    return core.hasAskedAll() && heardAt > sim.faults.healedAt();
+    return core.hasAskedAll() && lastReceivedAt > sim.faults.healedAt();
   }
 
   /** Null when this broker runs no such replica. */
@@ -176,9 +176,9 @@ final class BrokerShell {
   }
 
   /** A request of this process or of a client, for the controller. */
-  void ask(ControllerRequest request, Consumer<ControllerResponse> asker) {
+  void ask(ControllerRequest request, Consumer<ControllerResponse> requester) {
     long token = nextToken++;
-    pendingRequests.put(token, asker);
+    pendingRequests.put(token, requester);
     give(new BrokerInput.Requested(token, request));
   }
 
@@ -193,7 +193,7 @@ final class BrokerShell {
       toController(
           ask.request(),
           response -> {
-            heardAt = ask.request() instanceof Heartbeat ? sim.now : heardAt;
+            lastReceivedAt = ask.request() instanceof Heartbeat ? sim.now : lastReceivedAt;
             give(new BrokerInput.ControllerAnswered(ask.requestId(), response));
           });
     } else if (effect instanceof BrokerEffect.Answer answer) {
@@ -204,10 +204,10 @@ final class BrokerShell {
       remove(remove.partition());
     } else if (effect instanceof BrokerEffect.Stop stop) {
       replicas.get(stop.partition()).stop();
-    } else if (effect instanceof BrokerEffect.SetAside aside) {
-      setAside(aside.partition());
-    } else if (effect instanceof BrokerEffect.DeleteAside delete) {
-      node.deleteAside(delete.partition());
+    } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
+      quarantineLog(quarantined.partition());
+    } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
+      node.deleteQuarantined(delete.partition());
       sim.coverage.count("damaged-log-replaced");
     } else if (effect instanceof BrokerEffect.Left) {
       node.after(1, Kind.LOCAL, "the broker has left", () -> sim.faults.left(node));
@@ -220,7 +220,7 @@ final class BrokerShell {
     }
   }
 
-  private void toController(ControllerRequest request, Consumer<ControllerResponse> asker) {
+  private void toController(ControllerRequest request, Consumer<ControllerResponse> requester) {
     int to = controller;
     Runnable delivery =
         () -> {
@@ -235,7 +235,7 @@ final class BrokerShell {
                         answer,
                         () -> {
                           if (isAlive()) {
-                            asker.accept((ControllerResponse) answer);
+                            requester.accept((ControllerResponse) answer);
                           }
                         }));
           }
@@ -267,13 +267,13 @@ final class BrokerShell {
                         : null)));
   }
 
-  private void setAside(PartitionId partition) {
+  private void quarantineLog(PartitionId partition) {
     ReplicaShell replica = replicas.get(partition);
     if (replica != null && !replica.isStopped()) {
       replica.stop();
       return;
     }
-    if (!settingAside.add(partition)) {
+    if (!quarantining.add(partition)) {
       return;
     }
     node.after(
@@ -281,9 +281,9 @@ final class BrokerShell {
         Kind.DISK,
         "a damaged log is set aside",
         () -> {
-          settingAside.remove(partition);
-          node.setAside(partition);
-          give(new BrokerInput.WasSetAside(partition));
+          quarantining.remove(partition);
+          node.quarantineLog(partition);
+          give(new BrokerInput.LogQuarantined(partition));
         });
   }
 
@@ -310,17 +310,18 @@ final class BrokerShell {
 
   private void tell(PartitionView view) {
     PartitionId partition = view.partition();
-    ReplicaShell told = running(partition);
+    ReplicaShell recipient = running(partition);
     // In order, as one actor's messages to another are, even when a pause ends early.
-    viewsUnderWay.add(
+    viewsInFlight.add(
         () -> {
-          if (!told.isStopped()) {
-            told.give(new ReplicaInput.ViewChanged(view));
+          if (!recipient.isStopped()) {
+            recipient.give(new ReplicaInput.ViewChanged(view));
             give(new BrokerInput.ViewTaken(partition, view));
           }
         });
-    toldAt = Math.max(toldAt, sim.now + sim.chance.below(3 * MS));
-    node.after(toldAt - sim.now, Kind.LOCAL, view.state(), () -> viewsUnderWay.remove().run());
+    viewDeliveredAt = Math.max(viewDeliveredAt, sim.now + sim.chance.below(3 * MS));
+    node.after(
+        viewDeliveredAt - sim.now, Kind.LOCAL, view.state(), () -> viewsInFlight.remove().run());
   }
 
   /** One whose log failed finds out what the disk really holds. */

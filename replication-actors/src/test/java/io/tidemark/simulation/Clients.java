@@ -26,18 +26,18 @@ import java.util.function.Consumer;
 /** All who use the cluster. They run outside of it, by an exact clock. */
 final class Clients {
   private final Simulation sim;
-  private final Chance chance;
-  private final Receipts receipts;
+  private final SeededRandom chance;
+  private final ResponseChecker receipts;
   private final Map<String, UUID> topics = new LinkedHashMap<>();
   private final List<ProducerClient> producers = new ArrayList<>();
   private final List<ReaderClient> readers = new ArrayList<>();
   private final List<LagClient> lags = new ArrayList<>();
 
-  Clients(Simulation sim, Chance chance) {
+  Clients(Simulation sim, SeededRandom chance) {
     this.sim = sim;
     this.chance = chance;
-    this.receipts = new Receipts(sim);
-    for (Shape.TopicSpec topic : sim.shape.topics()) {
+    this.receipts = new ResponseChecker(sim);
+    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
       topics.put(topic.name(), chance.uuid());
       if (sim.profile.hasCoordinators()) {
         continue;
@@ -62,11 +62,11 @@ final class Clients {
     return sim;
   }
 
-  Chance chance() {
+  SeededRandom chance() {
     return chance;
   }
 
-  Receipts receipts() {
+  ResponseChecker receipts() {
     return receipts;
   }
 
@@ -96,7 +96,7 @@ final class Clients {
     }
   }
 
-  void create(Shape.TopicSpec topic) {
+  void create(ClusterTopology.TopicSpec topic) {
     UUID id = topics.computeIfAbsent(topic.name(), name -> chance.uuid());
     CreateTopic request =
         new CreateTopic(id, topic.name(), topic.partitions(), topic.replicas(), topic.configs());
@@ -172,7 +172,7 @@ final class Clients {
         () -> {
           ReplicaShell replica = sim.replicaAt(broker, request.partition());
           if (replica != null) {
-            Receipts.Latest latest = receipts.asksLatest(replica);
+            ResponseChecker.Latest latest = receipts.asksLatest(replica);
             replica.asked(
                 request,
                 answer -> {

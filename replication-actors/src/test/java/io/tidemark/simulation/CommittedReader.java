@@ -14,7 +14,7 @@ import io.tidemark.protocol.PartitionId;
 record CommittedReader(Clients clients) {
   void read() {
     Simulation sim = clients.sim();
-    Chance chance = clients.chance();
+    SeededRandom chance = clients.chance();
     PartitionId id = new PartitionId(clients.topicId(TransactionWatch.TOPIC), chance.below(2));
     PartitionState state = sim.invariants.image().partition(id);
     if (state != null) {

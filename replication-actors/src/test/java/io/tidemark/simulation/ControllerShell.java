@@ -25,7 +25,7 @@ final class ControllerShell {
   private final Node node;
   private final Simulation sim;
   private final ControllerCore core;
-  private QuorumEffect.Led led;
+  private QuorumEffect.BecameLeader led;
   private boolean active;
   private int activation;
 
@@ -40,7 +40,7 @@ final class ControllerShell {
     return active;
   }
 
-  void led(QuorumEffect.Led now) {
+  void led(QuorumEffect.BecameLeader now) {
     led = now;
     activate();
   }

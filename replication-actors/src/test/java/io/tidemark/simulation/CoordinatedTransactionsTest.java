@@ -130,7 +130,8 @@ class CoordinatedTransactionsTest {
   @Test
   void t19_the_last_epoch_ends_with_a_new_producer_id() {
     a = s.init("a");
-    CoordinatorsShell coordinator = s.coordinator(TopicName.TRANSACTIONS).broker().coordinators;
+    CoordinatorRuntimeShell coordinator =
+        s.coordinator(TopicName.TRANSACTIONS).broker().coordinators;
     for (int epoch = a.epoch(); epoch < 32_765; epoch++) {
       var bump =
           new InitProducer(

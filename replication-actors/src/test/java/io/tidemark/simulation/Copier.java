@@ -38,20 +38,20 @@ import java.util.UUID;
 final class Copier implements SimProducer.Shell {
   static final String GROUP = "copiers";
   static final int TIMEOUT_MS = 700;
-  private static final Duration PATIENCE = Duration.ofMillis(1_500);
+  private static final Duration TIMEOUT = Duration.ofMillis(1_500);
   private static final ProducerCoreSettings SETTINGS =
       new ProducerCoreSettings(
           Acks.ALL,
           1,
           Duration.ZERO,
           Compression.NONE,
-          PATIENCE,
+          TIMEOUT,
           Duration.ofMillis(200),
           Duration.ofMillis(20));
 
   private final Clients clients;
   private final Simulation sim;
-  private final Chance chance;
+  private final SeededRandom chance;
   private final String id;
   private final GroupMember member;
   private final TransactionCore core;
@@ -96,7 +96,7 @@ final class Copier implements SimProducer.Shell {
             SETTINGS);
     this.records =
         new SimProducer(
-            TransactionWatch.TOPIC, Acks.ALL, chance.happens(0.5) ? 1 : 1_024, PATIENCE, this);
+            TransactionWatch.TOPIC, Acks.ALL, chance.happens(0.5) ? 1 : 1_024, TIMEOUT, this);
   }
 
   void start() {

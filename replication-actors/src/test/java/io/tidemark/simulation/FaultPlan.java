@@ -92,7 +92,7 @@ final class FaultPlan {
   private FaultPlan() {}
 
   /** In the order in which they come. */
-  static List<Fault> of(Profile profile, Chance chance) {
+  static List<Fault> of(Profile profile, SeededRandom chance) {
     List<Fault> plan = new ArrayList<>();
     int faults = profile.faults == 0 ? 0 : 3 + chance.below(profile.faults - 2);
     for (int i = 0; i < faults; i++) {
@@ -107,7 +107,7 @@ final class FaultPlan {
     return numbered;
   }
 
-  private static Kind kind(Profile profile, Chance chance) {
+  private static Kind kind(Profile profile, SeededRandom chance) {
     if (profile == Profile.LEASES) {
       return chance.oneOf(SILENCE);
     }

@@ -21,28 +21,28 @@ final class Faults {
   private static final int COVERED_FROM = 21;
 
   private final Simulation sim;
-  private final Chance chance;
+  private final SeededRandom chance;
   private final List<Fault> plan;
   private final Simulation.FaultFilter filter;
-  private final VoterMisfortune voters;
+  private final VoterFaultInjector voters;
   private int next;
   private final PartitionFaults partitions;
   private boolean healed;
   private long healedAt;
   private int created;
-  private Chance crashAfterAck;
-  private Chance crashAfterVote;
-  private Chance crashAfterCommit;
+  private SeededRandom crashAfterAck;
+  private SeededRandom crashAfterVote;
+  private SeededRandom crashAfterCommit;
   private OverruledController overruled;
   private long misdirectUntil;
   private long damageUntil;
 
-  Faults(Simulation sim, Chance chance, Simulation.FaultFilter filter) {
+  Faults(Simulation sim, SeededRandom chance, Simulation.FaultFilter filter) {
     this.sim = sim;
-    this.plan = FaultPlan.of(sim.profile, new Chance(chance.next()));
+    this.plan = FaultPlan.of(sim.profile, new SeededRandom(chance.next()));
     this.chance = chance;
     this.filter = filter;
-    this.voters = new VoterMisfortune(sim);
+    this.voters = new VoterFaultInjector(sim);
     this.partitions = new PartitionFaults(sim, this);
   }
 
@@ -67,35 +67,35 @@ final class Faults {
     while (next < plan.size() && plan.get(next).step() <= step) {
       Fault fault = plan.get(next++);
       if (filter.keeps(fault.index())) {
-        sim.scheduler.add(sim.now, Kind.FAULT, 0, fault, () -> bring(fault));
+        sim.scheduler.add(sim.now, Kind.FAULT, 0, fault, () -> inject(fault));
       }
     }
   }
 
-  private void bring(Fault fault) {
+  private void inject(Fault fault) {
     if (healed) {
       return;
     }
-    Chance salt = new Chance(fault.salt());
-    if (new Misfortune(sim, this, salt).bring(fault.kind())) {
+    SeededRandom salt = new SeededRandom(fault.salt());
+    if (new FaultInjector(sim, this, salt).inject(fault.kind())) {
       sim.coverage.count(fault.kind().counter());
     }
   }
 
-  void armAfterAck(Chance salt) {
+  void armAfterAck(SeededRandom salt) {
     crashAfterAck = salt;
   }
 
-  void armAfterVote(Chance salt) {
+  void armAfterVote(SeededRandom salt) {
     crashAfterVote = salt;
   }
 
-  void armAfterCommit(Chance salt) {
+  void armAfterCommit(SeededRandom salt) {
     crashAfterCommit = salt;
   }
 
   /** Returns whether there was a controller to overrule. */
-  boolean overrule(Chance salt) {
+  boolean overrule(SeededRandom salt) {
     overruled = new OverruledController(sim, this, salt);
     return overruled.begin();
   }
@@ -108,18 +108,18 @@ final class Faults {
     damageUntil = sim.now + nanos;
   }
 
-  VoterMisfortune voters() {
+  VoterFaultInjector voters() {
     return voters;
   }
 
-  Shape.TopicSpec newTopic(Chance salt) {
+  ClusterTopology.TopicSpec newTopic(SeededRandom salt) {
     int replicas = 1 + salt.below(3);
-    return new Shape.TopicSpec(
+    return new ClusterTopology.TopicSpec(
         "new" + created++, 1, replicas, 1 + salt.below(replicas), false, "unlimited");
   }
 
   /** Its process ends; the others see that, or not. In a healed world nothing crashes any more. */
-  void crash(Node node, boolean power, Chance salt) {
+  void crash(Node node, boolean power, SeededRandom salt) {
     if (healed || !node.isUp()) {
       return;
     }
@@ -172,7 +172,7 @@ final class Faults {
 
   /** An acks=all write was answered. */
   void acknowledged(ReplicaShell by) {
-    Chance salt = crashAfterAck;
+    SeededRandom salt = crashAfterAck;
     if (salt != null && !healed) {
       crashAfterAck = null;
       sim.coverage.count("crashed-after-ack");
@@ -193,7 +193,7 @@ final class Faults {
               && answer.response().granted()
               && !answer.response().preVote();
       if (crashAfterVote != null && voted) {
-        Chance salt = crashAfterVote;
+        SeededRandom salt = crashAfterVote;
         crashAfterVote = null;
         sim.coverage.count("crashed-after-vote");
         soon(member.node, salt, salt.happens(0.5), 15 * MS);
@@ -201,7 +201,7 @@ final class Faults {
       if (crashAfterCommit != null
           && effect instanceof QuorumEffect.HighWatermarkMoved
           && member.core().leaderId() == member.node.id) {
-        Chance salt = crashAfterCommit;
+        SeededRandom salt = crashAfterCommit;
         crashAfterCommit = null;
         sim.coverage.count("crashed-after-commit");
         soon(member.node, salt, true, 400 * MS);
@@ -209,7 +209,7 @@ final class Faults {
     }
   }
 
-  private void soon(Node node, Chance salt, boolean power, long downFor) {
+  private void soon(Node node, SeededRandom salt, boolean power, long downFor) {
     long down = 1 + salt.below(downFor);
     node.after(
         1 + salt.below(salt.happens(0.5) ? MS / 20 : 2 * MS),
@@ -252,7 +252,7 @@ final class Faults {
   }
 
   /** A bit flips in what a checksum covers; the rest of a header is guarded by the transport. */
-  static ByteBuffer damaged(ByteBuffer batches, Chance chance) {
+  static ByteBuffer damaged(ByteBuffer batches, SeededRandom chance) {
     ByteBuffer copy = ByteBuffer.allocate(batches.remaining()).put(batches.duplicate()).flip();
     int start = 0;
     for (RecordBatch batch : RecordBatches.list(copy)) {
@@ -275,7 +275,7 @@ final class Faults {
             chance.uuid(),
             chance.uuid(),
             null,
-            Shape.address(broker),
+            ClusterTopology.address(broker),
             0,
             "",
             1 << 20,

@@ -39,7 +39,7 @@ public final class Main {
   /** Up to the first violation. */
   private static int seeds(Options options, PrintStream out, PrintStream err) {
     Coverage coverage = new Coverage();
-    coverage.expect(Expected.of(options.profile()));
+    coverage.expect(ExpectedCoverage.of(options.profile()));
     long start = System.nanoTime();
     long seeds = 0;
     long steps = 0;
@@ -49,7 +49,7 @@ public final class Main {
       outcome = Outcome.of(seed, options, FaultFilter.ALL, null, coverage);
       seeds++;
       steps += outcome.steps();
-      hash = Chance.mix(hash * 31 + outcome.hash());
+      hash = SeededRandom.mix(hash * 31 + outcome.hash());
       if (outcome.isViolation() || seed == options.last()) {
         break;
       }

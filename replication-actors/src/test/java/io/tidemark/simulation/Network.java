@@ -16,7 +16,7 @@ final class Network {
   private static final double ECHO = 0.5;
 
   private final Simulation sim;
-  private final Chance chance;
+  private final SeededRandom chance;
   private final long[][] cutUntil;
   private final long[][] lastArrival;
   private double drop;
@@ -32,7 +32,7 @@ final class Network {
   /**
    * @param ends how many may talk: the nodes, and end 0 for all clients
    */
-  Network(Simulation sim, Chance chance, int ends) {
+  Network(Simulation sim, SeededRandom chance, int ends) {
     this.sim = sim;
     this.chance = chance;
     this.cutUntil = new long[ends][ends];

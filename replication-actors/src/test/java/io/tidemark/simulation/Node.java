@@ -36,7 +36,7 @@ final class Node {
   private boolean lost;
   private final Set<PartitionId> removed = new LinkedHashSet<>();
   private final Set<PartitionId> damaged = new LinkedHashSet<>();
-  private final Set<PartitionId> aside = new LinkedHashSet<>();
+  private final Set<PartitionId> quarantined = new LinkedHashSet<>();
 
   Node(int id, Simulation sim) {
     this.id = id;
@@ -100,17 +100,17 @@ final class Node {
   }
 
   /** The replica goes on with an empty log. */
-  void setAside(PartitionId partition) {
+  void quarantineLog(PartitionId partition) {
     erase(partition);
-    aside.add(partition);
+    quarantined.add(partition);
   }
 
-  void deleteAside(PartitionId partition) {
-    aside.remove(partition);
+  void deleteQuarantined(PartitionId partition) {
+    quarantined.remove(partition);
   }
 
-  Set<PartitionId> aside() {
-    return aside;
+  Set<PartitionId> quarantined() {
+    return quarantined;
   }
 
   SimulatedLog logOrNew(PartitionId partition) {
@@ -169,7 +169,7 @@ final class Node {
   }
 
   /** Done by this process, unless it has ended, or it is not wanted any more. */
-  void after(long delay, Kind kind, Object what, Runnable action, BooleanSupplier wanted) {
+  void after(long delay, Kind kind, Object what, Runnable action, BooleanSupplier isStillNeeded) {
     int mine = incarnation;
     sim.scheduler.add(
         sim.now + delay,
@@ -178,19 +178,19 @@ final class Node {
         what,
         () -> {
           if (pausedUntil > sim.now) {
-            after(pausedUntil - sim.now, kind, what, action, wanted);
+            after(pausedUntil - sim.now, kind, what, action, isStillNeeded);
           } else {
             action.run();
           }
         },
-        () -> isUp() && incarnation == mine && wanted.getAsBoolean());
+        () -> isUp() && incarnation == mine && isStillNeeded.getAsBoolean());
   }
 
   /** Writes one event; {@code failed} when the disk does not take it. */
   void persist(SimulatedLog log, LogEvent event, Consumer<LogState> done, Runnable failed) {
     LogEvent begun = event.at(sim.now / MS);
     log.begin(begun);
-    if (sim.rules.tellsEarly(this, log, event)) {
+    if (sim.rules.acknowledgesEarly(this, log, event)) {
       LogState state = log.complete();
       after(US, Kind.LOCAL, event, () -> done.accept(state));
       after(diskDelay(), Kind.DISK, event, log::flushNext);
@@ -248,7 +248,7 @@ final class Node {
   }
 
   private void crashed(SimulatedLog log) {
-    if (sim.rules.tellsEarly(this, log, null)) {
+    if (sim.rules.acknowledgesEarly(this, log, null)) {
       log.losePower(sim.chance);
     } else {
       log.abandon(sim.chance.happens(0.5));
@@ -263,7 +263,7 @@ final class Node {
         sim.coverage.count("torn-tail");
       }
       boolean lostHere = log.losePower(sim.chance);
-      if (lostHere && !sim.rules.tellsEarly(this, log, null)) {
+      if (lostHere && !sim.rules.acknowledgesEarly(this, log, null)) {
         lost = true;
         sim.coverage.count("unflushed-tail-lost");
       }
@@ -285,13 +285,13 @@ final class Node {
   void wipe() {
     logs.clear();
     damaged.clear();
-    aside.clear();
+    quarantined.clear();
     metadata = new SimulatedLog(PartitionId.METADATA);
     directory = sim.chance.uuid();
     unclean = true;
     lost = true;
     sim.invariants.newDisk(directory, metadata);
-    sim.faults.voters().lostVoterHeard();
+    sim.faults.voters().lostVoterSeen();
   }
 
   /** The log failed under a process that lives on: what the disk really holds is found out. */

@@ -23,12 +23,12 @@ final class OverruledController {
 
   private final Simulation sim;
   private final Faults faults;
-  private final Chance salt;
+  private final SeededRandom salt;
   private Stage stage = Stage.OVER;
   private Node first;
   private Node second;
 
-  OverruledController(Simulation sim, Faults faults, Chance salt) {
+  OverruledController(Simulation sim, Faults faults, SeededRandom salt) {
     this.sim = sim;
     this.faults = faults;
     this.salt = salt;
@@ -50,7 +50,7 @@ final class OverruledController {
     }
     stage = Stage.BEGUN;
     sim.network.isolate(first.id, 200 * MS);
-    Shape.TopicSpec topic = faults.newTopic(salt);
+    ClusterTopology.TopicSpec topic = faults.newTopic(salt);
     first
         .quorum()
         .asked(

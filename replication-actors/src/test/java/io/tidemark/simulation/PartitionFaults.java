@@ -21,7 +21,7 @@ final class PartitionFaults {
   private PartitionId stalled;
   private int stalledFollower;
   private long stalledUntil;
-  private Chance lateProposal;
+  private SeededRandom lateProposal;
 
   PartitionFaults(Simulation sim, Faults faults) {
     this.sim = sim;
@@ -46,7 +46,7 @@ final class PartitionFaults {
    * All followers fall behind, the leader goes on alone and deletes old records, and is then gone
    * for longer than an unclean election waits for it.
    */
-  boolean lastReplicaFails(Chance salt) {
+  boolean lastReplicaFails(SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
     List<PartitionId> possible = new ArrayList<>();
     image.partitions().forEach((id, state) -> addIfUnclean(id, state, image, possible));
@@ -83,7 +83,7 @@ final class PartitionFaults {
     }
   }
 
-  void armLateProposal(Chance salt) {
+  void armLateProposal(SeededRandom salt) {
     lateProposal = salt;
   }
 
@@ -107,7 +107,7 @@ final class PartitionFaults {
     if (joins < 0 || joins == controller.id || !sim.node(joins).isUp()) {
       return false;
     }
-    Chance salt = lateProposal;
+    SeededRandom salt = lateProposal;
     lateProposal = null;
     sim.coverage.count("proposal-late");
     long late = 450 * MS + salt.below(300 * MS);

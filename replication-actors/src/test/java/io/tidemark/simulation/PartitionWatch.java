@@ -21,7 +21,7 @@ import java.util.Set;
 final class PartitionWatch {
   private final Simulation sim;
   private final PartitionId id;
-  private final Ghost ghost = new Ghost();
+  private final LogOracle ghost = new LogOracle();
   private final Map<Integer, ReplicaShell> leaders = new HashMap<>();
   private PartitionState state;
 
@@ -36,7 +36,7 @@ final class PartitionWatch {
     this.id = id;
   }
 
-  Ghost ghost() {
+  LogOracle ghost() {
     return ghost;
   }
 

@@ -22,14 +22,14 @@ import java.util.TreeMap;
 /** Writes numbered records to one topic, and keeps the receipts. */
 final class ProducerClient implements SimProducer.Shell {
   private static final long TICK = 40 * MS;
-  private static final long ID_PATIENCE = 500 * MS;
+  private static final long PRODUCER_ID_TIMEOUT = 500 * MS;
 
   /** What a producer was told in a leader epoch: this value is at that offset. */
   record Receipt(PartitionId partition, long offset, long value, int leaderEpoch) {}
 
   private final Simulation sim;
   private final Clients clients;
-  private final Shape.TopicSpec topic;
+  private final ClusterTopology.TopicSpec topic;
   private final int number;
   private final Acks acks;
   private final SimProducer core;
@@ -48,15 +48,15 @@ final class ProducerClient implements SimProducer.Shell {
    */
   private final Map<Integer, TreeMap<Long, Integer>> epochs = new HashMap<>();
 
-  ProducerClient(Clients clients, int number, Shape.TopicSpec topic, Acks acks) {
+  ProducerClient(Clients clients, int number, ClusterTopology.TopicSpec topic, Acks acks) {
     this.clients = clients;
     this.sim = clients.sim();
     this.number = number;
     this.topic = topic;
     this.acks = acks;
-    Duration patience = Duration.ofMillis(clients.chance().oneOf(List.of(600, 1_000, 2_000)));
+    Duration timeout = Duration.ofMillis(clients.chance().oneOf(List.of(600, 1_000, 2_000)));
     int batchBytes = clients.chance().oneOf(List.of(1, 1_024, 1_024));
-    this.core = new SimProducer(topic.name(), acks, batchBytes, patience, this);
+    this.core = new SimProducer(topic.name(), acks, batchBytes, timeout, this);
   }
 
   void start() {
@@ -121,7 +121,7 @@ final class ProducerClient implements SimProducer.Shell {
         "producer " + number + " ticks",
         () -> {
           ticking = false;
-          if (idAskedAt >= 0 && sim.now - idAskedAt > ID_PATIENCE) {
+          if (idAskedAt >= 0 && sim.now - idAskedAt > PRODUCER_ID_TIMEOUT) {
             askProducerId();
           }
           core.timePassed(sim.now);

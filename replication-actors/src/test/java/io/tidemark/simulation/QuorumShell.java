@@ -45,7 +45,10 @@ final class QuorumShell {
     this.sim = node.sim;
     this.member =
         new QuorumMember(
-            node.id, node.directory(), Shape.address(node.id), sim.shape.voterAddresses());
+            node.id,
+            node.directory(),
+            ClusterTopology.address(node.id),
+            sim.shape.voterAddresses());
     this.core = sim.rules.quorum(member, sim.shape.quorum());
     this.controller = new ControllerShell(this);
     this.alarm = new Alarm(node, "quorum", () -> give(new QuorumInput.TimePassed()));
@@ -115,13 +118,13 @@ final class QuorumShell {
       tell(end.to(), end.message(), new QuorumInput.EndArrived(end.message()));
     } else if (effect instanceof QuorumEffect.SendHello hello) {
       ask(
-          Shape.idOf(hello.address()),
+          ClusterTopology.idOf(hello.address()),
           hello.request(),
           token -> new QuorumInput.HelloArrived(token, hello.request()),
           answer -> new QuorumInput.HelloAnswered((HelloResponse) answer));
     } else if (effect instanceof QuorumEffect.AnswerHello answer) {
       answer(answer.token(), answer.response());
-    } else if (effect instanceof QuorumEffect.Led now) {
+    } else if (effect instanceof QuorumEffect.BecameLeader now) {
       controller.led(now);
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       controller.deactivate();
@@ -198,7 +201,7 @@ final class QuorumShell {
         () -> {
           QuorumShell asked = sim.node(to).quorum();
           if (!sender.equals(node.directory())) {
-            sim.faults.voters().lostVoterHeard();
+            sim.faults.voters().lostVoterSeen();
           }
           if (asked != null) {
             asked.asked(
@@ -208,8 +211,8 @@ final class QuorumShell {
         });
   }
 
-  private void asked(LongFunction<QuorumInput> request, Consumer<Object> asker) {
-    long token = pendingRequests.remember(asker);
+  private void asked(LongFunction<QuorumInput> request, Consumer<Object> requester) {
+    long token = pendingRequests.remember(requester);
     give(request.apply(token));
   }
 
@@ -219,9 +222,9 @@ final class QuorumShell {
         to,
         message,
         () -> {
-          QuorumShell told = sim.node(to).quorum();
-          if (told != null) {
-            told.give(input);
+          QuorumShell recipient = sim.node(to).quorum();
+          if (recipient != null) {
+            recipient.give(input);
           }
         });
   }
@@ -247,8 +250,8 @@ final class QuorumShell {
   }
 
   /** A request to the controller, whether it is one or not. */
-  void asked(ControllerRequest request, Consumer<Object> asker) {
-    long token = pendingRequests.remember(asker);
+  void asked(ControllerRequest request, Consumer<Object> requester) {
+    long token = pendingRequests.remember(requester);
     controller.asked(token, request);
   }
 }

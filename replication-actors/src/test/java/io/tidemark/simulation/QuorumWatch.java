@@ -19,7 +19,7 @@ import java.util.UUID;
 final class QuorumWatch {
   private final Invariants invariants;
   private final Simulation sim;
-  private final Ghost ghost = new Ghost();
+  private final LogOracle ghost = new LogOracle();
   private final Map<UUID, SimulatedLog> disks = new HashMap<>();
   private final Map<Integer, UUID> leaders = new HashMap<>();
   private final List<MetadataImage> images = new ArrayList<>();
@@ -49,7 +49,7 @@ final class QuorumWatch {
       changedByOne(member, member.core().voters());
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
       committed(member, moved.highWatermark());
-    } else if (effect instanceof QuorumEffect.Led led) {
+    } else if (effect instanceof QuorumEffect.BecameLeader led) {
       SimulatedLog log = member.node.metadata();
       long before = ghost.endBefore(led.epoch());
       if (log.state().endOffset() < before) {
@@ -129,7 +129,7 @@ final class QuorumWatch {
       ghost.commit(member.node.metadata(), highWatermark);
     }
     for (int i = known; i < ghost.committed().size(); i++) {
-      Stored batch = ghost.committed().get(i);
+      SimulatedBatch batch = ghost.committed().get(i);
       isFlushedByMajority(member, batch);
       MetadataImage before = images.isEmpty() ? MetadataImage.EMPTY : images.get(i - 1);
       MetadataImage after = sim.metadata.apply(before, batch.batch());
@@ -139,7 +139,7 @@ final class QuorumWatch {
     ghost.verify(member.node.metadata(), highWatermark, "13", member.node);
   }
 
-  private void isFlushedByMajority(QuorumShell member, Stored batch) {
+  private void isFlushedByMajority(QuorumShell member, SimulatedBatch batch) {
     List<Voter> voters = member.core().voters();
     long holders =
         voters.stream().filter(voter -> disks.get(voter.directoryId()).holdsFlushed(batch)).count();

@@ -71,7 +71,7 @@ final class ReaderClient implements SimReader.Shell {
 
   @Override
   public void fetch(long requestId, int broker, FetchRequest request) {
-    SimReader asking = core;
+    SimReader requesting = core;
     sim.network.send(
         0,
         broker,
@@ -95,7 +95,7 @@ final class ReaderClient implements SimReader.Shell {
                       () -> {
                         counts = joined && watch.holdsSince(epoch);
                         compared = leads;
-                        asking.fetched(requestId, response, sim.now);
+                        requesting.fetched(requestId, response, sim.now);
                       });
                 });
           }
@@ -104,17 +104,19 @@ final class ReaderClient implements SimReader.Shell {
 
   @Override
   public void listOffsets(long requestId, int broker, ListOffsetsRequest request) {
-    SimReader asking = core;
-    clients.listOffsets(broker, request, response -> asking.listed(requestId, response, sim.now));
+    SimReader requesting = core;
+    clients.listOffsets(
+        broker, request, response -> requesting.listed(requestId, response, sim.now));
   }
 
   @Override
   public void askTopic() {
-    SimReader asking = core;
+    SimReader requesting = core;
     clients.describe(
         topic,
         described ->
-            asking.described(described.topicId(), described.partitions().get(partition), sim.now));
+            requesting.described(
+                described.topicId(), described.partitions().get(partition), sim.now));
   }
 
   @Override
@@ -157,15 +159,16 @@ final class ReaderClient implements SimReader.Shell {
 
   /** Another replica has it: the leader, unless it is deleted. */
   @Override
-  public void outOfRange(long wanted) {
+  public void outOfRange(long requestedOffset) {
     sim.coverage.count("reader-out-of-range");
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     if (sim.invariants.partition(id).wasUnclean()) {
       offset = 0;
       lastEpoch = -1;
-    } else if (onlyBroker < 0 && !sim.invariants.partition(id).ghost().isDeleted(wanted)) {
+    } else if (onlyBroker < 0 && !sim.invariants.partition(id).ghost().isDeleted(requestedOffset)) {
       throw new Violation(
-          "8", "a reader at %d of %s is told that it is out of range".formatted(wanted, id));
+          "8",
+          "a reader at %d of %s is told that it is out of range".formatted(requestedOffset, id));
     }
     onlyBroker = -1;
     core = newCore();

@@ -67,7 +67,7 @@ final class ReplicaShell {
       fail();
     } else if (!stopped) {
       broker.replicaRecovered(this);
-      give(new ReplicaInput.LogRecovered(sim.rules.told(log.state())));
+      give(new ReplicaInput.LogRecovered(sim.rules.reported(log.state())));
     }
   }
 
@@ -76,7 +76,7 @@ final class ReplicaShell {
       return;
     }
     node.after(
-        Shape.RETENTION_CHECK_MS * MS,
+        ClusterTopology.RETENTION_CHECK_MS * MS,
         Kind.LOCAL,
         "retention",
         () -> {
@@ -118,17 +118,18 @@ final class ReplicaShell {
     alarm.set(core.nextDeadline(now));
   }
 
-  /** A request; its answer goes to {@code asker}. */
-  void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> asker) {
-    long token = pendingRequests.remember(asker);
+  /** A request; its answer goes to {@code requester}. */
+  void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    long token = pendingRequests.remember(requester);
     give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
   }
 
   /** A request of a coordinator in this process. It is answered even if the replica stops. */
-  void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> asker) {
-    long token = pendingRequests.remember(asker);
+  void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    long token = pendingRequests.remember(requester);
     refusals.put(
-        token, () -> asker.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
+        token,
+        () -> requester.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
     give(new ReplicaInput.Asked(token, request, true, sim.now / MS + sim.wallClockJumpMs));
   }
 
@@ -176,7 +177,7 @@ final class ReplicaShell {
 
   private ListOffsetsResponse found(ReplicaEffect.FindAndAnswer find) {
     for (int i = log.indexOf(find.log().startOffset()); i < log.batches().size(); i++) {
-      Stored batch = log.batches().get(i);
+      SimulatedBatch batch = log.batches().get(i);
       if (batch.base() >= find.limit()) {
         break;
       }
@@ -199,7 +200,7 @@ final class ReplicaShell {
         event,
         state -> {
           if (!stopped) {
-            give(new ReplicaInput.LogPersisted(sim.rules.told(state)));
+            give(new ReplicaInput.LogPersisted(sim.rules.reported(state)));
           }
         },
         this::fail);

@@ -27,11 +27,11 @@ import java.util.UUID;
 /** Asks for what nobody should ask for. All of it must be refused, and change nothing. */
 final class RogueClient {
   private static final long FIRST_PRODUCER = 1L << 40;
-  private static final int NOBODY = 99;
+  private static final int UNKNOWN_BROKER = 99;
 
   private final Simulation sim;
   private final Clients clients;
-  private final Chance chance;
+  private final SeededRandom chance;
   private long producer = FIRST_PRODUCER;
 
   RogueClient(Clients clients) {
@@ -66,12 +66,21 @@ final class RogueClient {
         switch (chance.below(8)) {
           case 0 -> new CreateTopic(id, "no name?", 1, 1, Map.of());
           case 1 -> new CreateTopic(id, "strange", 1, 1, Map.of("colour", "blue"));
-          case 2 -> new CreateTopic(id, "wide", 1, NOBODY, Map.of());
+          case 2 -> new CreateTopic(id, "wide", 1, UNKNOWN_BROKER, Map.of());
           case 3 -> new CreateTopic(id, exists ? known : "", 1, 1, Map.of());
-          case 4 -> new Heartbeat(NOBODY, 1, 1, false);
+          case 4 -> new Heartbeat(UNKNOWN_BROKER, 1, 1, false);
           case 5 ->
               new RegisterBroker(
-                  broker, id, id, null, Shape.address(broker), -1, "", 1 << 20, false, List.of());
+                  broker,
+                  id,
+                  id,
+                  null,
+                  ClusterTopology.address(broker),
+                  -1,
+                  "",
+                  1 << 20,
+                  false,
+                  List.of());
           case 6 -> new Heartbeat(broker, chance.below(3), 0, false);
           default -> alteration(brokers);
         };
@@ -162,7 +171,7 @@ final class RogueClient {
   }
 
   private static FetchRequest stranger(PartitionId id, int epoch) {
-    return new FetchRequest(NOBODY, 1, null, 0, 1, id, epoch, 0, 0, -1, 0, 1, 0, "");
+    return new FetchRequest(UNKNOWN_BROKER, 1, null, 0, 1, id, epoch, 0, 0, -1, 0, 1, 0, "");
   }
 
   private void fetch(Node node, PartitionId id, FetchRequest request) {

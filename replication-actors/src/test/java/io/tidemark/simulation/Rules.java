@@ -46,12 +46,12 @@ class Rules {
   }
 
   /** Whether whoever writes is told before the disk has it, so that any crash may take it away. */
-  boolean tellsEarly(Node node, SimulatedLog log, LogEvent event) {
+  boolean acknowledgesEarly(Node node, SimulatedLog log, LogEvent event) {
     return false;
   }
 
   /** What a replica is told of its log. */
-  LogState told(LogState log) {
+  LogState reported(LogState log) {
     return log;
   }
 
@@ -82,7 +82,8 @@ class Rules {
     return request;
   }
 
-  void coordinate(CoordinatorsShell coordinators, Request<?> request, Consumer<Response> answer) {
+  void coordinate(
+      CoordinatorRuntimeShell coordinators, Request<?> request, Consumer<Response> answer) {
     coordinators.take(request, answer);
   }
 }

@@ -20,7 +20,7 @@ final class Scheduler {
    * @param at nanoseconds of virtual time
    * @param node where it happens, 0 for the world outside of the nodes
    * @param what shown in the trace
-   * @param wanted whether it still is to happen when its time has come; null for always
+   * @param isStillNeeded whether it still is to happen when its time has come; null for always
    */
   record Event(
       long at,
@@ -29,7 +29,7 @@ final class Scheduler {
       int node,
       Object what,
       Runnable action,
-      BooleanSupplier wanted)
+      BooleanSupplier isStillNeeded)
       implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {
@@ -44,8 +44,9 @@ final class Scheduler {
     add(at, kind, node, what, action, null);
   }
 
-  void add(long at, Kind kind, int node, Object what, Runnable action, BooleanSupplier wanted) {
-    events.add(new Event(at, order++, kind, node, what, action, wanted));
+  void add(
+      long at, Kind kind, int node, Object what, Runnable action, BooleanSupplier isStillNeeded) {
+    events.add(new Event(at, order++, kind, node, what, action, isStillNeeded));
   }
 
   /** Whether something of that kind is still to happen. */
@@ -53,13 +54,14 @@ final class Scheduler {
     return events.stream()
         .anyMatch(
             event ->
-                event.kind() == kind && (event.wanted() == null || event.wanted().getAsBoolean()));
+                event.kind() == kind
+                    && (event.isStillNeeded() == null || event.isStillNeeded().getAsBoolean()));
   }
 
   /** The next event; null when nothing will ever happen again. */
   Event poll() {
     Event next = events.poll();
-    while (next != null && next.wanted() != null && !next.wanted().getAsBoolean()) {
+    while (next != null && next.isStillNeeded() != null && !next.isStillNeeded().getAsBoolean()) {
       next = events.poll();
     }
     return next;

@@ -23,7 +23,7 @@ final class SimulatedLog {
   private final PartitionId partition;
   private final List<LogEvent> events = new ArrayList<>();
   private final List<LogState> states = new ArrayList<>();
-  private final List<Stored> batches = new ArrayList<>();
+  private final List<SimulatedBatch> batches = new ArrayList<>();
   private int written;
   private int flushed;
   private boolean unchained;
@@ -53,7 +53,7 @@ final class SimulatedLog {
     return states.get(events.size());
   }
 
-  List<Stored> batches() {
+  List<SimulatedBatch> batches() {
     return batches;
   }
 
@@ -85,11 +85,11 @@ final class SimulatedLog {
   }
 
   /** Whether that batch is in what a loss of power leaves. */
-  boolean holdsFlushed(Stored batch) {
+  boolean holdsFlushed(SimulatedBatch batch) {
     if (batch.end() <= states.get(flushed).snapshot().endOffset()) {
       return true;
     }
-    Stored found = at(batch.base());
+    SimulatedBatch found = at(batch.base());
     return found != null && found.isSame(batch) && states.get(flushed).endOffset() >= batch.end();
   }
 
@@ -116,7 +116,7 @@ final class SimulatedLog {
    *
    * @return whether something is gone that the writer was told of
    */
-  boolean losePower(Chance chance) {
+  boolean losePower(SeededRandom chance) {
     int keep = flushed + chance.below(events.size() - flushed + 1);
     boolean lost = keep < written;
     if (keep > written) {
@@ -168,7 +168,7 @@ final class SimulatedLog {
   private void track(LogEvent event, long endBefore) {
     if (event instanceof BatchesAppended appended) {
       for (RecordBatch batch : appended.content().list()) {
-        batches.add(Stored.of(batch, chain(endBefore)));
+        batches.add(SimulatedBatch.of(batch, chain(endBefore)));
       }
     } else if (event instanceof LogEvent.LogTruncated truncated) {
       while (!batches.isEmpty() && last().end() > truncated.endOffset()) {
@@ -201,7 +201,7 @@ final class SimulatedLog {
     }
   }
 
-  private Stored last() {
+  private SimulatedBatch last() {
     return batches.get(batches.size() - 1);
   }
 
@@ -210,13 +210,13 @@ final class SimulatedLog {
       return 0;
     }
     if (batches.isEmpty()) {
-      return endBefore == 0 ? Stored.ROOT : 0;
+      return endBefore == 0 ? SimulatedBatch.ROOT : 0;
     }
     return last().chain();
   }
 
   /** The batch that holds the offset; null when none does. */
-  Stored at(long offset) {
+  SimulatedBatch at(long offset) {
     int index = indexOf(offset);
     return index < batches.size() && batches.get(index).base() <= offset
         ? batches.get(index)

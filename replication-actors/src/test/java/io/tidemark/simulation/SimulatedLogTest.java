@@ -27,7 +27,7 @@ class SimulatedLogTest {
       write(log, batch(2));
       log.verified = 1;
 
-      log.losePower(new Chance(seed));
+      log.losePower(new SeededRandom(seed));
 
       if (log.batches().stream().anyMatch(batch -> batch.epoch() == 1)) {
         assertEquals(0, log.verified);

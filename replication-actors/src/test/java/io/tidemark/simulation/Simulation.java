@@ -22,16 +22,16 @@ final class Simulation {
   static final long MS = 1_000_000;
 
   /** Healing takes this much virtual time at most. */
-  static final long PATIENCE = 60_000 * MS;
+  static final long TIMEOUT = 60_000 * MS;
 
   final Profile profile;
   final Rules rules;
-  final Shape shape;
-  final Chance chance;
+  final ClusterTopology shape;
+  final SeededRandom chance;
   final Scheduler scheduler = new Scheduler();
   final Trace trace;
   final Coverage coverage;
-  final Covering covering;
+  final CoverageRecorder covering;
   final Network network;
   final SimMetadata metadata = new SimMetadata();
   final Invariants invariants;
@@ -63,21 +63,21 @@ final class Simulation {
   }
 
   Simulation(Setup setup, Coverage coverage) {
-    Chance seeds = new Chance(Chance.mix(setup.seed()));
+    SeededRandom seeds = new SeededRandom(SeededRandom.mix(setup.seed()));
     this.profile = setup.profile();
     this.coverage = coverage;
     this.rules = setup.mutant().rules();
-    this.shape = Shape.of(profile, new Chance(seeds.next()));
-    this.chance = new Chance(seeds.next());
+    this.shape = ClusterTopology.of(profile, new SeededRandom(seeds.next()));
+    this.chance = new SeededRandom(seeds.next());
     this.trace = new Trace(setup.live());
-    this.covering = new Covering(this);
-    this.network = new Network(this, new Chance(seeds.next()), shape.nodes() + 1);
+    this.covering = new CoverageRecorder(this);
+    this.network = new Network(this, new SeededRandom(seeds.next()), shape.nodes() + 1);
     this.invariants = new Invariants(this);
-    this.faults = new Faults(this, new Chance(seeds.next()), setup.faults());
+    this.faults = new Faults(this, new SeededRandom(seeds.next()), setup.faults());
     for (int id = 1; id <= shape.nodes(); id++) {
       nodes.add(new Node(id, this));
     }
-    this.clients = new Clients(this, new Chance(seeds.next()));
+    this.clients = new Clients(this, new SeededRandom(seeds.next()));
   }
 
   List<Node> nodes() {
@@ -142,7 +142,7 @@ final class Simulation {
   }
 
   /** What a slow node adds to each of its messages. */
-  long slowness(int end, Chance delays) {
+  long slowness(int end, SeededRandom delays) {
     return end == 0 || node(end).slowUntil <= now ? 0 : delays.below(60 * MS);
   }
 
@@ -167,7 +167,7 @@ final class Simulation {
 
   private void comesToRest() {
     Liveness liveness = new Liveness(this);
-    long end = now + PATIENCE;
+    long end = now + TIMEOUT;
     while (!liveness.isReached()) {
       if (now > end) {
         throw new Violation("15", "not at rest after healing: " + liveness.missing());

@@ -27,7 +27,7 @@ class SimulationTest {
   @Test
   void hostile_seeds_violate_nothing_and_meet_every_fault() {
     Coverage coverage = new Coverage();
-    coverage.expect(Expected.of(Profile.HOSTILE));
+    coverage.expect(ExpectedCoverage.of(Profile.HOSTILE));
     for (long seed = 1; seed <= HOSTILE_SEEDS; seed++) {
       isWell(run(seed, Profile.HOSTILE, Mutant.NONE, coverage));
     }

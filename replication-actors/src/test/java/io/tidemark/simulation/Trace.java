@@ -34,7 +34,7 @@ final class Trace {
 
   /** Anything that follows from an event, so that two runs that differ in it differ in the hash. */
   void mix(long value) {
-    hash = Chance.mix(hash * 31 + value);
+    hash = SeededRandom.mix(hash * 31 + value);
   }
 
   void note(String line) {

@@ -140,7 +140,7 @@ final class TransactionWatch {
     if (!batch.isTransactional() || batch.isControl()) {
       return !batch.isControl();
     }
-    for (Stored later : sim.invariants.partition(id).ghost().committed()) {
+    for (SimulatedBatch later : sim.invariants.partition(id).ghost().committed()) {
       if (later.base() > batch.baseOffset()
           && later.producerId() == batch.producerId()
           && later.firstSequence() < 0) {
@@ -226,7 +226,7 @@ final class TransactionWatch {
   }
 
   private void collect(PartitionId id, Map<Integer, List<Long>> copied) {
-    Ghost ghost = sim.invariants.partition(id).ghost();
+    LogOracle ghost = sim.invariants.partition(id).ghost();
     for (int broker : sim.invariants.image().partition(id).replicas()) {
       check(
           sim.node(broker).log(id).state().transactions().open().isEmpty(),
@@ -235,7 +235,7 @@ final class TransactionWatch {
           id,
           broker);
     }
-    for (Stored stored : ghost.committed()) {
+    for (SimulatedBatch stored : ghost.committed()) {
       for (Record record :
           isVisible(id, stored.batch()) ? stored.batch().records() : List.<Record>of()) {
         ByteBuffer value = record.value().duplicate();

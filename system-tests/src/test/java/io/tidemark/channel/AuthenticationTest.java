@@ -96,7 +96,7 @@ class AuthenticationTest {
             port.toString(),
             new InetSocketAddress("127.0.0.1", 0),
             loop,
-            ListenerGreeting.protocol(to, port),
+            ServerHandshake.protocol(to, port),
             new ConnectionLimits.Maximum(9, 9));
     listener.accept(
         (accepted, who) -> {
@@ -110,8 +110,8 @@ class AuthenticationTest {
             SocketChannel.open(),
             from.certificates() == null ? null : from.certificates().calling(address),
             fault -> {});
-    CallerGreeting greeting =
-        new CallerGreeting(
+    ClientHandshake greeting =
+        new ClientHandshake(
             connection,
             from,
             new Connections.Target(port, address, ""),

@@ -56,14 +56,14 @@ final class Chromium implements AutoCloseable {
       arguments.add("--no-sandbox");
     }
     HttpCluster.awaitText(() -> call("/status", null).path("ready").asText(), "true");
-    Map<String, Object> wanted =
+    Map<String, Object> capabilities =
         Map.of(
             "goog:chromeOptions",
             Map.of("args", arguments),
             "goog:loggingPrefs",
             Map.of("performance", "ALL", "browser", "SEVERE"));
     String session =
-        call("/session", Map.of("capabilities", Map.of("alwaysMatch", wanted)))
+        call("/session", Map.of("capabilities", Map.of("alwaysMatch", capabilities)))
             .get("sessionId")
             .asText();
     base += "/session/" + session;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /** The command line in a process of its own, with a directory for temporary files of its own. */
 public final class CommandLineProcess {
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(240);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(240);
   private static final long LOOK_MILLIS = 100;
 
   private final Path out;
@@ -63,7 +63,7 @@ public final class CommandLineProcess {
   }
 
   private void awaitCondition(String what, BooleanSupplier condition) throws InterruptedException {
-    long until = System.nanoTime() + PATIENCE_NANOS;
+    long until = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       process.descendants().forEach(children::add);
       process.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS);

@@ -2,7 +2,7 @@ package io.tidemark.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.cli.local.Answers;
+import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.client.TopicPartition;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +22,8 @@ class DashboardBrowserTest {
     try (HttpCluster cluster = new HttpCluster(dir);
         Chromium page = new Chromium()) {
       cluster.start();
-      int victim = Math.max(1, Answers.await(cluster.client().describeTopic(null)).controllerId());
+      int victim =
+          Math.max(1, BlockingCalls.await(cluster.client().describeTopic(null)).controllerId());
       int watcher = victim % 3 + 1;
       cluster.await(watcher, "/tidemark/api/status", IN_SYNC);
       page.open("http://" + cluster.nodes.httpOf(watcher) + "/tidemark/");
@@ -66,7 +67,7 @@ class DashboardBrowserTest {
     page.await("#note", "1 found");
     page.screenshot("dashboard-records");
 
-    Answers.await(
+    BlockingCalls.await(
         cluster
             .client()
             .admin()

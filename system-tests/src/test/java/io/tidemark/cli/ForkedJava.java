@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class ForkedJava {
   private static final Path DIR = Path.of("target", "class-archive").toAbsolutePath();
   private static final Path ARCHIVE = DIR.resolve("node.jsa");
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   private ForkedJava() {}
 
@@ -120,7 +120,7 @@ public final class ForkedJava {
     Process process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
-      if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+      if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
         throw new IOException("cannot make the class archive: " + Files.readString(log));
       }
     } finally {

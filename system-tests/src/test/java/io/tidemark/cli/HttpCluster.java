@@ -3,7 +3,7 @@ package io.tidemark.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cli.local.Answers;
+import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
@@ -40,7 +40,7 @@ final class HttpCluster implements AutoCloseable {
   void start() throws Exception {
     cluster = new ProcessCluster(nodes, Progress.onStandardError());
     cluster.awaitNodes();
-    Answers.await(client().createTopic(TOPIC, 6, 3, Map.of()));
+    BlockingCalls.await(client().createTopic(TOPIC, 6, 3, Map.of()));
     cluster.awaitInSync("topic", TOPIC);
     var producer =
         Producer.create(
@@ -48,7 +48,7 @@ final class HttpCluster implements AutoCloseable {
     for (int i = 0; i < 9_000; i++) {
       producer.send(new ProducerRecord<>(TOPIC, "customer-" + i, "<b>" + i + "</b> cups of tea"));
     }
-    Answers.await(producer.close());
+    BlockingCalls.await(producer.close());
   }
 
   TidemarkClient client() {
@@ -56,7 +56,7 @@ final class HttpCluster implements AutoCloseable {
   }
 
   /** Waits until a text that may not be there yet contains another. */
-  static void awaitText(Callable<String> source, String wanted) throws Exception {
+  static void awaitText(Callable<String> source, String expected) throws Exception {
     long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
     while (true) {
       String text;
@@ -65,15 +65,15 @@ final class HttpCluster implements AutoCloseable {
       } catch (IOException e) {
         text = e.toString();
       }
-      if (text.contains(wanted)) {
+      if (text.contains(expected)) {
         return;
       }
-      assertTrue(System.nanoTime() < until, "'" + wanted + "' is not in: " + text);
+      assertTrue(System.nanoTime() < until, "'" + expected + "' is not in: " + text);
       TimeUnit.MILLISECONDS.sleep(100);
     }
   }
 
-  void await(int node, String path, String wanted) throws Exception {
+  void await(int node, String path, String expected) throws Exception {
     awaitText(
         () -> {
           try (InputStream body =
@@ -81,7 +81,7 @@ final class HttpCluster implements AutoCloseable {
             return new String(body.readAllBytes(), UTF_8);
           }
         },
-        wanted);
+        expected);
   }
 
   @Override

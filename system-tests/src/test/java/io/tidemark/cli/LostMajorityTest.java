@@ -1,6 +1,6 @@
 package io.tidemark.cli;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three nodes of the command line, with a split-brain resolver that decides sooner than usual. */
 @Tag("long")
 class LostMajorityTest {
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
   private static final long LOOK_MILLIS = 50;
 
   @TempDir private Path dir;
@@ -42,7 +42,7 @@ class LostMajorityTest {
       nodes.start(2);
       awaitLines(2, nodes, 1, "Node 1 ready: ");
       awaitLines(2, nodes, 2, "Node 2 ready: ");
-      assertEquals(OptionalInt.empty(), nodes.endedByItself());
+      assertEquals(OptionalInt.empty(), nodes.exitedNode());
     }
     assertEquals(List.of(), warningsOfShutdown(nodes, 1));
     assertEquals(List.of(), warningsOfShutdown(nodes, 2));
@@ -88,10 +88,10 @@ class LostMajorityTest {
 
   private static void awaitLines(int count, NodeProcesses nodes, int id, String text)
       throws Exception {
-    long until = System.nanoTime() + PATIENCE_NANOS;
+    long until = System.nanoTime() + TIMEOUT_NANOS;
     while (linesOf(nodes, id).stream().filter(line -> line.contains(text)).count() < count) {
       assertTrue(
-          nodes.endedByItself().isEmpty() && System.nanoTime() < until,
+          nodes.exitedNode().isEmpty() && System.nanoTime() < until,
           () -> text + " is not in " + read(nodes.logOf(id)));
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
     }

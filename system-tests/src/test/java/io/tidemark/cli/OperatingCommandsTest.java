@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cli.local.Answers;
+import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicFailure;
@@ -99,21 +99,22 @@ class OperatingCommandsTest {
 
   private void removeNode() throws Exception {
     TidemarkAdmin admin = cluster.client().admin();
-    Answers.await(
+    BlockingCalls.await(
         admin.setGroupOffsets("billing", Map.of(new TopicPartition(HttpCluster.TOPIC, 0), 1_200L)));
     for (String topic : List.of(HttpCluster.TOPIC, TopicName.GROUPS)) {
-      int partitions = Answers.await(cluster.client().describeTopic(topic)).partitions().size();
+      int partitions =
+          BlockingCalls.await(cluster.client().describeTopic(topic)).partitions().size();
       for (int partition = 0; partition < partitions; partition++) {
-        Answers.await(admin.reassignPartition(topic, partition, List.of(1, 2)));
+        BlockingCalls.await(admin.reassignPartition(topic, partition, List.of(1, 2)));
       }
     }
     cluster.await(1, STATUS, "\"replicas\":0");
-    assertThrows(TopicFailure.class, () -> Answers.await(admin.unregisterBroker(3)));
+    assertThrows(TopicFailure.class, () -> BlockingCalls.await(admin.unregisterBroker(3)));
     cluster.nodes.kill(3);
     cluster.await(1, STATUS, "NODE_DOWN");
     run("Add or remove a node", 0, "done", "done");
     cluster.await(1, STATUS, "in sync on 2 nodes");
-    Answers.await(admin.unregisterBroker(3));
+    BlockingCalls.await(admin.unregisterBroker(3));
   }
 
   private void stallGroup() throws Exception {

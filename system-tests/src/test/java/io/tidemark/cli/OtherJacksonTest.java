@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Applications bring another Jackson, as those on Spring Boot do. */
 @Tag("long")
 class OtherJacksonTest {
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
   private static final long LOOK_MILLIS = 50;
 
   @TempDir private Path dir;
@@ -38,7 +38,7 @@ class OtherJacksonTest {
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
 
     try {
-      long until = System.nanoTime() + PATIENCE_NANOS;
+      long until = System.nanoTime() + TIMEOUT_NANOS;
       while (node.isAlive()
           && !Files.readString(log).contains(" ready: ")
           && System.nanoTime() < until) {

@@ -16,10 +16,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UsageTest {
   @TempDir private Path dir;
 
-  private record Said(int exitCode, String output, String error) {}
+  private record CommandResult(int exitCode, String output, String error) {}
 
   /** In this process: a JVM for each line would take half a minute together. */
-  private static Said execute(String... arguments) {
+  private static CommandResult execute(String... arguments) {
     PrintStream out = System.out;
     PrintStream err = System.err;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
@@ -28,7 +28,7 @@ class UsageTest {
     System.setErr(new PrintStream(error, true, UTF_8));
     try {
       int exitCode = Main.execute(arguments);
-      return new Said(exitCode, output.toString(UTF_8), error.toString(UTF_8));
+      return new CommandResult(exitCode, output.toString(UTF_8), error.toString(UTF_8));
     } finally {
       System.setOut(out);
       System.setErr(err);
@@ -89,18 +89,19 @@ class UsageTest {
         "node --id 1 --dir d --port 1 --seed h:1 --config none | --config none: no such file",
         "node --id 1 --dir d --port 1 --seed h:1 --config FILE | FILE",
       })
-  void what_is_wrong_is_told_in_one_line(String arguments, String told) throws Exception {
+  void what_is_wrong_is_told_in_one_line(String arguments, String expectedMessage)
+      throws Exception {
     Path file = Files.writeString(dir.resolve("FILE"), "{ is no configuration");
     String[] words = arguments.replace("FILE", file.toString()).trim().split(" +");
 
-    Said said = execute(arguments.isEmpty() ? new String[0] : words);
+    CommandResult result = execute(arguments.isEmpty() ? new String[0] : words);
 
-    assertEquals(2, said.exitCode(), said::error);
-    assertEquals("", said.output());
-    assertEquals(1, said.error().lines().count(), said::error);
-    assertTrue(said.error().startsWith("tidemark"), said::error);
-    assertTrue(said.error().contains(told), said::error);
-    assertTrue(said.error().endsWith(" --help\n"), said::error);
+    assertEquals(2, result.exitCode(), result::error);
+    assertEquals("", result.output());
+    assertEquals(1, result.error().lines().count(), result::error);
+    assertTrue(result.error().startsWith("tidemark"), result::error);
+    assertTrue(result.error().contains(expectedMessage), result::error);
+    assertTrue(result.error().endsWith(" --help\n"), result::error);
   }
 
   @ParameterizedTest
@@ -116,10 +117,10 @@ class UsageTest {
         "bench throughput --help"
       })
   void help_and_version_are_no_failure(String arguments) throws Exception {
-    Said said = execute(arguments.split(" "));
+    CommandResult result = execute(arguments.split(" "));
 
-    assertEquals(0, said.exitCode(), said::error);
-    assertEquals("", said.error());
-    assertTrue(said.output().toLowerCase().contains("tidemark"), said::output);
+    assertEquals(0, result.exitCode(), result::error);
+    assertEquals("", result.error());
+    assertTrue(result.output().toLowerCase().contains("tidemark"), result::output);
   }
 }

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 /** The members, each in a process of its own; they come and go. */
 final class Group implements AutoCloseable {
   private static final int MEMBERS = 3;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
 
   private final KillCluster cluster;
   private final GroupLedger ledger;
@@ -83,12 +83,12 @@ final class Group implements AutoCloseable {
   }
 
   private void awaitProceeded() throws IOException, InterruptedException {
-    awaitTrue("the suspended member is given up", this::isGivenUp);
-    proceedIfGivenUp();
+    awaitTrue("the suspended member is given up", this::isRevoked);
+    proceedIfRevoked();
   }
 
   /** Whether others have all that the suspended member had. */
-  private boolean isGivenUp() {
+  private boolean isRevoked() {
     Set<Integer> taken = new HashSet<>();
     members.stream()
         .filter(member -> member != suspended)
@@ -97,8 +97,8 @@ final class Group implements AutoCloseable {
   }
 
   /** Lets a suspended member go on when the group has taken it for dead. */
-  void proceedIfGivenUp() throws IOException, InterruptedException {
-    if (suspended != null && isGivenUp()) {
+  void proceedIfRevoked() throws IOException, InterruptedException {
+    if (suspended != null && isRevoked()) {
       suspended.proceed();
       suspended = null;
     }
@@ -136,7 +136,7 @@ final class Group implements AutoCloseable {
   }
 
   void awaitTrue(String what, BooleanSupplier condition) throws InterruptedException {
-    long until = System.nanoTime() + PATIENCE_NANOS;
+    long until = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       checkAlive();
       if (System.nanoTime() - until > 0) {

@@ -23,7 +23,7 @@ class GroupCheckTest {
     }
   }
 
-  private void tell(Session session, Kind kind) {
+  private void report(Session session, Kind kind) {
     ledger.add(session, new MemberEvent(kind, ++now, PARTITION, -1, -1));
   }
 
@@ -43,14 +43,14 @@ class GroupCheckTest {
 
   /** The first member reads up to 5. */
   private void readByFirst(int committed) {
-    tell(first, Kind.ASSIGNED);
+    report(first, Kind.ASSIGNED);
     consume(first, 0, 5);
     commit(first, committed);
   }
 
   /** The second one goes on to the end, and leaves in order. */
   private void readBySecond(int from) {
-    tell(second, Kind.ASSIGNED);
+    report(second, Kind.ASSIGNED);
     consume(second, from, 9);
     commit(second, 9);
     leave(second);
@@ -71,7 +71,7 @@ class GroupCheckTest {
   @Test
   void a_partition_is_handed_over_in_order() {
     readByFirst(5);
-    tell(first, Kind.REVOKED);
+    report(first, Kind.REVOKED);
     leave(first);
     readBySecond(6);
 
@@ -90,7 +90,7 @@ class GroupCheckTest {
   @Test
   void what_is_given_up_when_a_partition_is_lost_is_not_committed() {
     readByFirst(3);
-    tell(first, Kind.LOST);
+    report(first, Kind.LOST);
     commit(first, 5);
     consume(first, 6, 6);
     leave(first);
@@ -102,10 +102,10 @@ class GroupCheckTest {
   @Test
   void a_member_that_does_not_know_yet_what_it_has_lost_may_read_what_another_one_reads() {
     readByFirst(5);
-    tell(second, Kind.ASSIGNED);
+    report(second, Kind.ASSIGNED);
     consume(second, 6, 8);
     consume(first, 6, 7);
-    tell(first, Kind.LOST);
+    report(first, Kind.LOST);
     leave(first);
     consume(second, 9, 9);
     commit(second, 9);
@@ -117,10 +117,10 @@ class GroupCheckTest {
 
   @Test
   void what_a_stream_had_taken_may_come_out_of_it_behind_the_loss_of_its_partition() {
-    tell(first, Kind.ASSIGNED);
-    tell(second, Kind.ASSIGNED);
+    report(first, Kind.ASSIGNED);
+    report(second, Kind.ASSIGNED);
     consume(second, 0, 9);
-    tell(first, Kind.LOST);
+    report(first, Kind.LOST);
     consume(first, 0, 2);
     leave(first);
     commit(second, 9);

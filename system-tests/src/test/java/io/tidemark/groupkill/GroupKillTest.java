@@ -1,6 +1,6 @@
 package io.tidemark.groupkill;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -77,11 +77,11 @@ class GroupKillTest {
         cluster.createTopic();
         SteadyWriter writer = write(0, WHILE_KILLING);
         group.awaitShares();
-        say("all have their shares");
+        printLine("all have their shares");
         killLeadersAndMembers(writer);
         await(writer.end());
         awaitConsumed();
-        say("nodes were killed %d times, and all is consumed", kills);
+        printLine("nodes were killed %d times, and all is consumed", kills);
         standStill(writer.next());
         closed.leave();
         check();
@@ -89,7 +89,7 @@ class GroupKillTest {
     }
   }
 
-  private void say(String format, Object... arguments) {
+  private void printLine(String format, Object... arguments) {
     System.out.printf(
         "GroupKillTest: after %.1f s: %s%n",
         (System.nanoTime() - began) / 1e9, format.formatted(arguments));
@@ -129,7 +129,7 @@ class GroupKillTest {
     for (long left; (left = nanos - System.nanoTime()) > 0; ) {
       assertTrue(writer.isWriting(), "the writer has ended");
       group.checkAlive();
-      group.proceedIfGivenUp();
+      group.proceedIfRevoked();
       cluster.checkNodes();
       TimeUnit.NANOSECONDS.sleep(Math.min(left, TimeUnit.MILLISECONDS.toNanos(50)));
     }
@@ -169,7 +169,7 @@ class GroupKillTest {
     awaitConsumed();
     long heapAfter = still.heapInUse();
 
-    say(
+    printLine(
         "a member that stood still was %,d records (%,d bytes) behind; heap in use %,d soon, %,d"
             + " late, %,d bytes afterwards",
         behind, behind * bytes, heapEarly, heapLate, heapAfter);
@@ -183,7 +183,7 @@ class GroupKillTest {
         .partitions()
         .forEach((partition, it) -> committed.put(partition.partition(), it.committed()));
     GroupCheck check = ledger.check();
-    say(
+    printLine(
         "%d acknowledged, %d consumed, %d of them again; partitions assigned %d times, revoked %d,"
             + " lost %d; %d commits",
         ledger.acknowledged(),

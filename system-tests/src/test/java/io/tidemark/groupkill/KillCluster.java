@@ -1,6 +1,6 @@
 package io.tidemark.groupkill;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cli.ForkedJava;

@@ -91,22 +91,22 @@ final class MemberMain {
     MemberMain member = new MemberMain(Boolean.parseBoolean(args[0]), brokers, out);
     try (BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
       for (String line = commands.readLine(); line != null; line = commands.readLine()) {
-        member.obey(line);
+        member.executeCommand(line);
       }
     }
     Runtime.getRuntime().halt(0);
   }
 
-  private void obey(String command) {
+  private void executeCommand(String command) {
     switch (command) {
       case "join" -> join();
       case "leave" -> leave();
       case "stop" -> {
         gate = new CompletableFuture<>();
-        tell(Kind.STOPPED, -1, -1, -1);
+        report(Kind.STOPPED, -1, -1, -1);
       }
       case "resume" -> gate.complete(null);
-      case "heap" -> tell(Kind.HEAP, -1, heapInUse(), -1);
+      case "heap" -> report(Kind.HEAP, -1, heapInUse(), -1);
       default -> throw new IllegalArgumentException(command);
     }
   }
@@ -135,7 +135,7 @@ final class MemberMain {
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
-                tell(Kind.LEFT, -1, -1, -1);
+                report(Kind.LEFT, -1, -1, -1);
               } else {
                 failed(failure);
               }
@@ -144,7 +144,7 @@ final class MemberMain {
 
   private void failed(Throwable failure) {
     failure.printStackTrace();
-    tell(Kind.FAILED, -1, -1, -1);
+    report(Kind.FAILED, -1, -1, -1);
   }
 
   private RunnableGraph<? extends DrainingControl<?>> stream() {
@@ -157,7 +157,7 @@ final class MemberMain {
             .withDrainTimeout(DRAIN_TIMEOUT)
             .withFetchMaxBytes(FETCH_BYTES)
             .withPrefetch(PREFETCH)
-            .withListener(this::told);
+            .withListener(this::onEvent);
     if (!partitioned) {
       return Consumer.committableSource(settings, Subscriptions.topics(TOPIC))
           .via(work())
@@ -190,25 +190,26 @@ final class MemberMain {
                 CommittableOffset offset = uncommitted.remove();
                 furthest.put(offset.partition().partition(), offset.offset());
               }
-              furthest.forEach((partition, offset) -> tell(Kind.COMMITTED, partition, offset, -1));
+              furthest.forEach(
+                  (partition, offset) -> report(Kind.COMMITTED, partition, offset, -1));
               return batch;
             });
   }
 
   private CommittableOffset consumed(CommittableMessage<ByteBuffer, Integer> message) {
     ConsumerRecord<ByteBuffer, Integer> record = message.record();
-    tell(Kind.CONSUMED, record.partition(), record.offset(), record.value());
+    report(Kind.CONSUMED, record.partition(), record.offset(), record.value());
     return message.committableOffset();
   }
 
-  private void told(ConsumerEvent event) {
+  private void onEvent(ConsumerEvent event) {
     int partition = event.partition().partition();
     if (event instanceof ConsumerEvent.Assigned) {
-      tell(Kind.ASSIGNED, partition, -1, -1);
+      report(Kind.ASSIGNED, partition, -1, -1);
     } else if (event instanceof ConsumerEvent.Revoked) {
-      tell(Kind.REVOKED, partition, -1, -1);
+      report(Kind.REVOKED, partition, -1, -1);
     } else if (event instanceof ConsumerEvent.Lost) {
-      tell(Kind.LOST, partition, -1, -1);
+      report(Kind.LOST, partition, -1, -1);
     } else {
       failed(new IllegalStateException("no records were to be gone: " + event));
     }
@@ -218,7 +219,7 @@ final class MemberMain {
    * In the order of their times, and each by one write to a pipe, which is done wholly or not at
    * all when the process is killed.
    */
-  private synchronized void tell(Kind kind, int partition, long offset, int number) {
+  private synchronized void report(Kind kind, int partition, long offset, int number) {
     MemberEvent event = new MemberEvent(kind, System.nanoTime(), partition, offset, number);
     try {
       out.write(event.line().getBytes(US_ASCII));

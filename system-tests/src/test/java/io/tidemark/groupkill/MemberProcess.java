@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /** The process of a member, see {@link MemberMain}. */
 final class MemberProcess implements AutoCloseable {
   static final long HEAP_BYTES = 64 << 20;
-  private static final long PATIENCE_SECONDS = 90;
+  private static final long TIMEOUT_SECONDS = 90;
 
   private final String name;
   private final GroupLedger ledger;
@@ -56,14 +56,14 @@ final class MemberProcess implements AutoCloseable {
         PrintWriter copy = new PrintWriter(events.toFile(), US_ASCII)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         copy.println(line);
-        MemberEvent.parse(line).ifPresent(this::told);
+        MemberEvent.parse(line).ifPresent(this::onEvent);
       }
     } catch (IOException e) {
       ledger.fault(name + " cannot be read: " + e);
     }
   }
 
-  private void told(MemberEvent event) {
+  private void onEvent(MemberEvent event) {
     switch (event.kind()) {
       case HEAP, STOPPED -> answers.add(event);
       default -> {
@@ -149,7 +149,7 @@ final class MemberProcess implements AutoCloseable {
   }
 
   private MemberEvent await(Kind kind) throws InterruptedException {
-    MemberEvent answer = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    MemberEvent answer = answers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     if (answer == null || answer.kind() != kind) {
       throw new AssertionError(name + " was to tell " + kind + ", and told " + answer);
     }

@@ -143,7 +143,7 @@ class ConnectAndStreamsTest {
                 URI.create(
                     "http://127.0.0.1:%d/connectors/%s/config".formatted(restPorts.get(0), type)))
             .header("Content-Type", "application/json")
-            .timeout(Await.PATIENCE)
+            .timeout(Await.TIMEOUT)
             .PUT(HttpRequest.BodyPublishers.ofString(settings))
             .build();
     HttpClient http = HttpClient.newHttpClient();

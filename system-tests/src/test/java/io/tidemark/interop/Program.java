@@ -81,7 +81,7 @@ final class Program implements AutoCloseable {
 
   /** Waits for its success, and returns its output. */
   List<String> result() throws IOException, InterruptedException {
-    if (!process.waitFor(Await.PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+    if (!process.waitFor(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
       kill();
       throw failure("did not end");
     }

@@ -47,7 +47,7 @@ final class ConductedCluster implements AutoCloseable {
   static final int ENDED_BY_CONDUCTOR = 42;
 
   private static final String PID = "pid";
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final FiniteDuration FAULT = FiniteDuration.create(60, TimeUnit.SECONDS);
 
@@ -179,7 +179,7 @@ final class ConductedCluster implements AutoCloseable {
 
   <T> T awaitFound(Callable<T> find, Predicate<T> condition) {
     return probe.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         PAUSE,
         () -> {
           T found = find.call();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs one test class in several JVMs at once, the first of which conducts the others. */
 final class ForkedJvms {
-  private static final long PATIENCE_SECONDS = 300;
+  private static final long TIMEOUT_SECONDS = 300;
   private static final int LAST_LINES = 60;
 
   private record Forked(String name, Process process, Path log) {}
@@ -50,7 +50,7 @@ final class ForkedJvms {
       for (int index = 0; index < count; index++) {
         jvms.add(fork(index, count, ports));
       }
-      long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+      long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
       for (Forked jvm : jvms) {
         jvm.process().waitFor(Math.max(1, until - System.nanoTime()), TimeUnit.NANOSECONDS);
       }

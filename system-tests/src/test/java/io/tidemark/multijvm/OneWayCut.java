@@ -73,18 +73,18 @@ class OneWayCut {
         () -> {
           int leader = leader();
           List<Integer> others = ConductedCluster.without(leader);
-          Ledger.Writer patient = writer("patient", others);
-          Ledger.Writer impatient =
+          Ledger.Writer longTimeout = writer("patient", others);
+          Ledger.Writer shortTimeout =
               ledger.writer(
                   "impatient", cluster.clientAt(List.of(leader)), Acks.ALL, Duration.ofSeconds(10));
-          await(impatient.write(1));
+          await(shortTimeout.write(1));
 
           for (int other : others) {
             cluster.cutOneWay(other, leader);
           }
-          CompletableFuture<Void> through = patient.write(300);
+          CompletableFuture<Void> through = longTimeout.write(300);
           CompletionException failed =
-              assertThrows(CompletionException.class, () -> await(impatient.write(1)));
+              assertThrows(CompletionException.class, () -> await(shortTimeout.write(1)));
           assertInstanceOf(ProducerFailure.class, failed.getCause());
 
           heal();

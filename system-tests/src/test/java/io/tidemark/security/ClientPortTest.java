@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
 /** One node with secrets and ACLs, and clients in actor systems without remoting. */
 class ClientPortTest {
   private static final String GUEST = "User:guest";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final List<ActorSystem<Void>> SYSTEMS = new ArrayList<>();
   private static final ListAppender<ILoggingEvent> AUDIT = new ListAppender<>();
 
@@ -113,7 +113,7 @@ class ClientPortTest {
     await(admin.admin().acls().create(List.of(acls)));
     TestProbe.create(SYSTEMS.get(0))
         .awaitAssert(
-            PATIENCE,
+            TIMEOUT,
             Duration.ofMillis(5),
             () -> {
               assertEquals(Set.of(acls), node.broker().image().acls().all());

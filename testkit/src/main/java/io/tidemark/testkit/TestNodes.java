@@ -31,7 +31,7 @@ final class TestNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TestNodes.class);
   private static final String NAME = "tidemark";
   private static final String HOST = "127.0.0.1";
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   /** Of two systems, the lower id first. */
   private record Cut(int one, int other) {}
@@ -215,6 +215,6 @@ final class TestNodes {
   }
 
   static <T> T await(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+    return stage.toCompletableFuture().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
   }
 }

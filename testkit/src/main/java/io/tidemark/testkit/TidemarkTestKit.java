@@ -40,7 +40,7 @@ public final class TidemarkTestKit
         BeforeEachCallback,
         AfterEachCallback,
         AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration PAUSE = Duration.ofMillis(20);
 
   private final int size;
@@ -315,7 +315,7 @@ public final class TidemarkTestKit
   /** Asks again until it holds. */
   private static TopicDescription await(
       TidemarkClient client, String topic, Predicate<TopicDescription> condition) {
-    long until = System.nanoTime() + PATIENCE.toNanos();
+    long until = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       TopicDescription found =
           TestNodes.await(client.describeTopic(topic).exceptionally(failure -> null));
@@ -323,7 +323,7 @@ public final class TidemarkTestKit
         return found;
       }
       if (System.nanoTime() > until) {
-        throw new IllegalStateException("not within " + PATIENCE + "; last seen: " + found);
+        throw new IllegalStateException("not within " + TIMEOUT + "; last seen: " + found);
       }
       try {
         Thread.sleep(PAUSE.toMillis());

@@ -91,14 +91,16 @@ class SingleNodeTest {
     try (Numbers numbers = new Numbers(TIDEMARK, "isolated")) {
       TIDEMARK.isolate(1);
       CompletableFuture<Void> waiting = numbers.write(10);
-      CompletionStage<TopicDescription> asking = TIDEMARK.client().describeTopic("isolated");
+      CompletionStage<TopicDescription> pendingDescription =
+          TIDEMARK.client().describeTopic("isolated");
       assertThrows(
-          TimeoutException.class, () -> asking.toCompletableFuture().get(1, TimeUnit.SECONDS));
+          TimeoutException.class,
+          () -> pendingDescription.toCompletableFuture().get(1, TimeUnit.SECONDS));
       assertFalse(waiting.isDone());
 
       TIDEMARK.heal();
 
-      TestNodes.await(asking);
+      TestNodes.await(pendingDescription);
       TestNodes.await(waiting);
       numbers.assertAllThere();
     }
@@ -108,13 +110,14 @@ class SingleNodeTest {
   void a_client_that_is_first_used_during_a_cut_keeps_to_it() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       kit.isolate(1);
-      CompletionStage<TopicDescription> asking = kit.client().describeTopic(null);
+      CompletionStage<TopicDescription> pendingDescription = kit.client().describeTopic(null);
       assertThrows(
-          TimeoutException.class, () -> asking.toCompletableFuture().get(1, TimeUnit.SECONDS));
+          TimeoutException.class,
+          () -> pendingDescription.toCompletableFuture().get(1, TimeUnit.SECONDS));
 
       kit.heal();
 
-      TestNodes.await(asking);
+      TestNodes.await(pendingDescription);
     }
   }
 
@@ -188,9 +191,9 @@ class SingleNodeTest {
   @Test
   void a_node_whose_actors_have_ended_does_not_claim_to_have_waited_for_a_controller() {
     Logger logger = (Logger) LoggerFactory.getLogger(Tidemark.class);
-    ListAppender<ILoggingEvent> told = new ListAppender<>();
-    told.start();
-    logger.addAppender(told);
+    ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    appender.start();
+    logger.addAppender(appender);
     try {
       ActorRef actors =
           TestNodes.await(
@@ -204,11 +207,11 @@ class SingleNodeTest {
       TIDEMARK.stop(1);
       TIDEMARK.restart(1);
     } finally {
-      logger.detachAppender(told);
+      logger.detachAppender(appender);
     }
 
     List<String> warnings =
-        told.list.stream()
+        appender.list.stream()
             .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
             .map(ILoggingEvent::getFormattedMessage)
             .toList();

@@ -1,7 +1,7 @@
 package io.tidemark.cli;
 
-import static io.tidemark.cli.local.Answers.await;
-import static io.tidemark.cli.local.Answers.awaitQuietly;
+import static io.tidemark.cli.local.BlockingCalls.await;
+import static io.tidemark.cli.local.BlockingCalls.awaitQuietly;
 
 import akka.Done;
 import io.tidemark.cli.local.Directories;
@@ -60,7 +60,7 @@ final class Demo {
   private TidemarkClient client;
   private DemoLedger ledger;
   private long rejected;
-  private DemoAudience audience;
+  private DemoWatchMode audience;
 
   Demo(Plan plan, Path dir) throws IOException {
     this.plan = plan;
@@ -101,7 +101,7 @@ final class Demo {
         client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
     TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
     if (plan.watch()) {
-      audience = new DemoAudience(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
+      audience = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
     }
     send(records);
     int killedBroker = killed.get(1, TimeUnit.MINUTES);
@@ -113,7 +113,7 @@ final class Demo {
     try {
       after = cluster.awaitInSync("replicas in sync", TOPIC);
     } catch (IllegalStateException e) {
-      progress.say(e.getMessage());
+      progress.report(e.getMessage());
       restored = false;
       after = await(client.describeTopic(TOPIC));
     }
@@ -202,14 +202,14 @@ final class Demo {
         Producer.create(
             ProducerSettings.create(client, Serializer.byteBuffer(), Serializer.bytes())
                 .withAcks(plan.acks()));
-    breakSomethingAt(records / 2);
+    injectFaultAt(records / 2);
     for (Path file : plan.files()) {
       try (Lines lines = new Lines(file, MAX_RECORD_BYTES)) {
         byte[] value;
         for (long number = 1; (value = lines.next()) != null; number++) {
           if (lines.length() > MAX_RECORD_BYTES) {
             rejected++;
-            progress.say(
+            progress.report(
                 "%s:%d: rejected, a record of %,d bytes is above the maximum of %,d"
                     .formatted(file, number, lines.length(), MAX_RECORD_BYTES));
           } else {
@@ -224,7 +224,7 @@ final class Demo {
       awaitQuietly(flushed, POLL_MILLIS * 4);
     }
     producer.close();
-    breakSomethingAt(0);
+    injectFaultAt(0);
     progress.show("acknowledged", ledger.acked(), records);
   }
 
@@ -256,7 +256,7 @@ final class Demo {
     if (failure == null) {
       ledger.acknowledged(record, System.nanoTime());
       if (ledger.acked() >= records / 2) {
-        breakSomethingAt(0);
+        injectFaultAt(0);
       }
       return;
     }
@@ -264,35 +264,35 @@ final class Demo {
     ledger.failed(record, cause.getMessage(), System.nanoTime());
     if (cause instanceof ProducerFailure refused
         && refused.error() == ErrorCode.MESSAGE_TOO_LARGE) {
-      progress.say(cause.getMessage());
+      progress.report(cause.getMessage());
     }
   }
 
   /** Once, when nothing more has to be acknowledged before it. */
-  private void breakSomethingAt(int acknowledgedFirst) {
+  private void injectFaultAt(int acknowledgedFirst) {
     if (acknowledgedFirst > 0 || !breaking.compareAndSet(false, true)) {
       return;
     }
-    Thread breaker = new Thread(this::breakSomething, "demo-fault");
+    Thread breaker = new Thread(this::injectFault, "demo-fault");
     breaker.setDaemon(true);
     breaker.start();
   }
 
   private final AtomicBoolean breaking = new AtomicBoolean();
 
-  private void breakSomething() {
+  private void injectFault() {
     try {
       switch (plan.fault()) {
         case NONE -> killed.complete(-1);
         case ALL -> {
-          progress.say("killing all nodes");
+          progress.report("killing all nodes");
           nodes.killAll();
           nodes.startAll();
           killed.complete(0);
         }
         default -> {
           int victim = victim();
-          progress.say("killing node " + victim);
+          progress.report("killing node " + victim);
           nodes.kill(victim);
           killed.complete(victim);
         }
@@ -322,7 +322,7 @@ final class Demo {
         Files.copy(nodes.logOf(id), kept.resolve("node-" + id + ".log"));
       }
     }
-    progress.say("the nodes' logs are kept in " + kept);
+    progress.report("the nodes' logs are kept in " + kept);
   }
 
   private void cleanUp() {
@@ -341,7 +341,7 @@ final class Demo {
       try {
         Directories.delete(dir);
       } catch (IOException e) {
-        progress.say("cannot remove " + dir + ": " + e);
+        progress.report("cannot remove " + dir + ": " + e);
       }
     }
   }

@@ -1,6 +1,6 @@
 package io.tidemark.cli;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.cli.local.Progress;
 import io.tidemark.cli.local.ReplicaContent;

@@ -105,7 +105,7 @@ final class LogRun {
     StorageInspection storage = StorageInspection.open(directory);
     String use = storage.use();
     if (!use.equals("closed")) {
-      progress.say(
+      progress.report(
           directory
               + (use.equals("in use")
                   ? ": in use; what is written meanwhile may be missing"
@@ -123,14 +123,14 @@ final class LogRun {
           file.getKey().toString(),
           "damaged at position " + file.getValue() + "; after a power loss no node starts with it");
     }
-    List<String> wanted =
+    List<String> selected =
         storage.persistenceIds().stream().filter(id -> ids.isEmpty() || ids.contains(id)).toList();
     if (task == Task.VERIFY) {
-      for (String id : wanted) {
+      for (String id : selected) {
         all += storage.bytes(id);
       }
     }
-    for (String id : wanted) {
+    for (String id : selected) {
       inspect(storage, id);
     }
   }

@@ -1,6 +1,6 @@
 package io.tidemark.cli;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
@@ -27,7 +27,7 @@ public final class TrainingRun {
   private static final int NODES = 2;
   private static final String TOPIC = "training";
   private static final String HOST = "127.0.0.1:";
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_MILLIS = 50;
 
   private TrainingRun() {}
@@ -83,7 +83,7 @@ public final class TrainingRun {
   }
 
   private static void awaitNodes(TidemarkClient client) throws Exception {
-    long until = System.nanoTime() + PATIENCE_NANOS;
+    long until = System.nanoTime() + TIMEOUT_NANOS;
     while (await(client.describeTopic(null)).unfenced().size() < NODES) {
       if (System.nanoTime() - until > 0) {
         throw new IllegalStateException("its nodes did not start within a minute");

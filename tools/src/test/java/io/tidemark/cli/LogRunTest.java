@@ -190,9 +190,9 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
   @Test
   void verify_tells_what_it_read_and_how_fast() throws IOException {
-    String told = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
 
-    assertEquals(IDENTITY + "2 persistence ids, 7 entries, 0.1 MB in SECONDS: ok\n", told);
+    assertEquals(IDENTITY + "2 persistence ids, 7 entries, 0.1 MB in SECONDS: ok\n", printed);
     JsonNode total = json(LogRun.Task.VERIFY, LogRun.Range.ALL).get(3);
     assertEquals("total", total.get("type").asText());
     assertEquals(131_072, total.get("bytes").asInt());
@@ -203,16 +203,16 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   void the_first_damaged_entry_is_told_with_file_position_and_sequence_number() throws IOException {
     flip(segment(), 260);
 
-    String told = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
 
     assertFalse(sound);
     assertTrue(
-        told.contains(
+        printed.contains(
             "\"orders-0@1\": DAMAGED at sequence number 2,"
                 + " DIR/journal/orders-0%401/0000000000000000001.seg at position 176: "),
-        told);
-    assertTrue(told.contains("\"orders-0@1\": a broker replaces a replica's log"), told);
-    assertTrue(told.endsWith(": 1 DAMAGED\n"), told);
+        printed);
+    assertTrue(printed.contains("\"orders-0@1\": a broker replaces a replica's log"), printed);
+    assertTrue(printed.endsWith(": 1 DAMAGED\n"), printed);
     JsonNode log = json(LogRun.Task.LIST, LogRun.Range.ALL, StoredLogs.REPLICATED).get(1);
     assertEquals(1, log.get("highestSequenceNr").asInt());
     assertEquals(2, log.get("damages").get(0).get("sequenceNr").asInt());
@@ -227,13 +227,14 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
     }
     Files.move(directory.resolve("journal/orders-0%401"), directory.resolve("journal/=lost"));
 
-    String told = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
 
     assertFalse(sound);
-    assertTrue(told.contains("0000000000000000002-"), told);
-    assertTrue(told.contains("DIR/journal/=lost: DAMAGED: the persistence id is not known"), told);
-    assertTrue(told.contains("a snapshot beyond the end of the log"), told);
-    assertTrue(told.endsWith(": 3 DAMAGED\n"), told);
+    assertTrue(printed.contains("0000000000000000002-"), printed);
+    assertTrue(
+        printed.contains("DIR/journal/=lost: DAMAGED: the persistence id is not known"), printed);
+    assertTrue(printed.contains("a snapshot beyond the end of the log"), printed);
+    assertTrue(printed.endsWith(": 3 DAMAGED\n"), printed);
   }
 
   @Test
@@ -244,10 +245,10 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
     bytes[800] = 1;
     Files.write(segment(), bytes);
 
-    String told = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
 
-    assertTrue(sound, told);
-    assertTrue(told.contains("bytes behind sequence number 4 are an unfinished write"), told);
+    assertTrue(sound, printed);
+    assertTrue(printed.contains("bytes behind sequence number 4 are an unfinished write"), printed);
     assertTrue(errors.toString().contains("was not closed by its last user"), errors::toString);
   }
 
@@ -256,10 +257,10 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
     Path meta = directory.resolve("meta.properties");
     Files.writeString(meta, Files.readString(meta).replace("format.version=1", "format.version=2"));
 
-    String told = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
 
     assertFalse(sound);
-    assertTrue(told.contains("format version 2"), told);
-    assertTrue(told.endsWith(": 1 DAMAGED\n"), told);
+    assertTrue(printed.contains("format version 2"), printed);
+    assertTrue(printed.endsWith(": 1 DAMAGED\n"), printed);
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class QuorumRepairTest {
   @TempDir private Path directory;
-  private String said;
+  private String commandOutput;
 
   @BeforeEach
   void writeWithADamagedEpoch() throws Exception {
@@ -42,24 +42,28 @@ class QuorumRepairTest {
     } finally {
       System.setOut(out);
       System.setErr(err);
-      said = output.toString(StandardCharsets.UTF_8);
+      commandOutput = output.toString(StandardCharsets.UTF_8);
     }
   }
 
   @Test
   void a_damaged_epoch_is_replaced_once_and_a_sound_one_stays() {
-    assertEquals(0, repair(), said);
-    assertTrue(said.contains("replaced the damaged quorum epoch 2147483646 by 1048583"), said);
+    assertEquals(0, repair(), commandOutput);
+    assertTrue(
+        commandOutput.contains("replaced the damaged quorum epoch 2147483646 by 1048583"),
+        commandOutput);
 
-    assertEquals(0, repair(), said);
-    assertTrue(said.contains("quorum epoch 1048583 is sound; nothing was changed"), said);
+    assertEquals(0, repair(), commandOutput);
+    assertTrue(
+        commandOutput.contains("quorum epoch 1048583 is sound; nothing was changed"),
+        commandOutput);
   }
 
   @Test
   void nothing_is_repaired_while_a_node_uses_the_directory() throws Exception {
     try (StorageDirectory node = StorageDirectory.open(directory, OptionalInt.of(1))) {
-      assertEquals(Main.USAGE, repair(), node + said);
-      assertTrue(said.contains("in use; stop its node first"), said);
+      assertEquals(Main.USAGE, repair(), node + commandOutput);
+      assertTrue(commandOutput.contains("in use; stop its node first"), commandOutput);
     }
   }
 }

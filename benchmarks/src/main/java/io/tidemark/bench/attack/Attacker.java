@@ -37,10 +37,10 @@ public final class Attacker implements AutoCloseable {
 
   private record Slow(HostileSocket socket, ByteBuffer unsent) {}
 
-  private final Victim victim;
+  private final TargetCluster victim;
   private final Random random;
   private final ExtremeRequests requests;
-  private final Loot loot = new Loot();
+  private final LeakCounter leaks = new LeakCounter();
 
   /** Null without TLS. */
   private final SSLContext tls;
@@ -53,7 +53,7 @@ public final class Attacker implements AutoCloseable {
   private final Map<Integer, HostileSocket> sessions = new HashMap<>();
   private long connections;
 
-  public Attacker(Victim victim, long seed) throws IOException, GeneralSecurityException {
+  public Attacker(TargetCluster victim, long seed) throws IOException, GeneralSecurityException {
     this.victim = victim;
     this.random = new Random(seed);
     this.requests = new ExtremeRequests(random, victim);
@@ -64,7 +64,7 @@ public final class Attacker implements AutoCloseable {
     share(15, this::toAnyPort);
     share(20, node -> toAnyPort(node).send(randomFrame()));
     share(15, this::greetSlowly);
-    share(1, this::poseAsNode);
+    share(1, this::impersonateNode);
     share(1, this::replay);
     share(1, this::endSession);
     share(2, node -> session(node).send(changed(requests.next())));
@@ -146,7 +146,7 @@ public final class Attacker implements AutoCloseable {
   private HostileSocket session(int node) throws IOException {
     if (!sessions.containsKey(node) || sessions.get(node).isClosed()) {
       sessions.put(node, login(node));
-      loot.collect(sessions.get(node), false);
+      leaks.collect(sessions.get(node), false);
     }
     return sessions.get(node);
   }
@@ -183,11 +183,11 @@ public final class Attacker implements AutoCloseable {
   }
 
   /** Claims the address of a real node, or one on the host of its own certificate. */
-  private void poseAsNode(int node) throws IOException {
+  private void impersonateNode(int node) throws IOException {
     String claimed =
         victim.addressOf(anyNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
     HostileSocket socket = greet(node, random.nextBoolean() ? Port.DATA : Port.LIVENESS, claimed);
-    loot.collect(socket, true);
+    leaks.collect(socket, true);
     socket.send(
         HostileSocket.frame(
             HostileSocket.REF,
@@ -197,7 +197,7 @@ public final class Attacker implements AutoCloseable {
 
   private void replay(int node) throws IOException {
     HostileSocket socket = connect(victim.nodes().portOf(node, Port.CLIENT));
-    loot.collect(socket, true);
+    leaks.collect(socket, true);
     socket.send(session(node).recorded());
   }
 
@@ -223,11 +223,11 @@ public final class Attacker implements AutoCloseable {
   }
 
   private PartitionId filled() {
-    return new PartitionId(victim.sandbox(), Victim.FILLED_PARTITION);
+    return new PartitionId(victim.sandbox(), TargetCluster.FILLED_PARTITION);
   }
 
-  public Loot loot() {
-    return loot;
+  public LeakCounter leaks() {
+    return leaks;
   }
 
   public long connections() {

@@ -35,12 +35,12 @@ final class ExtremeRequests {
           Long.MIN_VALUE,
           Long.MAX_VALUE);
   private static final List<String> TEXTS =
-      List.of("", Victim.FORBIDDEN, TopicName.GROUPS, "*", "../%s\n\0", "x".repeat(3_000));
+      List.of("", TargetCluster.FORBIDDEN, TopicName.GROUPS, "*", "../%s\n\0", "x".repeat(3_000));
 
   private final Random random;
-  private final Victim victim;
+  private final TargetCluster victim;
 
-  ExtremeRequests(Random random, Victim victim) {
+  ExtremeRequests(Random random, TargetCluster victim) {
     this.random = random;
     this.victim = victim;
   }
@@ -127,7 +127,7 @@ final class ExtremeRequests {
       case "int", "Integer" -> (int) number;
       case "long", "Long" -> number;
       case "boolean" -> isExtreme;
-      case "String" -> isExtreme ? oneOf(TEXTS) : Victim.SANDBOX;
+      case "String" -> isExtreme ? oneOf(TEXTS) : TargetCluster.SANDBOX;
       case "UUID" ->
           isExtreme
               ? oneOf(List.of(victim.forbidden(), PartitionId.METADATA.topicId(), new UUID(-1, -1)))

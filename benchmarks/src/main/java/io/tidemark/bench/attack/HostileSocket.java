@@ -28,7 +28,7 @@ final class HostileSocket implements AutoCloseable {
 
   private static final int HELLO = 0;
   private static final int RESPONSE = 4;
-  private static final int PATIENCE_MILLIS = 10_000;
+  private static final int TIMEOUT_MILLIS = 10_000;
   private static final int RECORDED_BYTES = 4_096;
 
   private final ByteArrayOutputStream recorded = new ByteArrayOutputStream();
@@ -58,8 +58,8 @@ final class HostileSocket implements AutoCloseable {
    */
   HostileSocket(int source, int port) throws IOException {
     plain.bind(new InetSocketAddress("127.0.0." + source, 0));
-    plain.connect(new InetSocketAddress("127.0.0.1", port), PATIENCE_MILLIS);
-    plain.setSoTimeout(PATIENCE_MILLIS);
+    plain.connect(new InetSocketAddress("127.0.0.1", port), TIMEOUT_MILLIS);
+    plain.setSoTimeout(TIMEOUT_MILLIS);
     plain.setTcpNoDelay(true);
   }
 

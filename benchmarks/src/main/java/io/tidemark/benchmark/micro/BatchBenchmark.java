@@ -12,7 +12,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.infra.Blackhole;
 
 /** A batch of 100 records: at its producer, before its leader takes it, and at its consumer. */
-public class BatchBenchmark extends Piece {
+public class BatchBenchmark extends MicroBenchmark {
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
   @Param({"100", "1024"})

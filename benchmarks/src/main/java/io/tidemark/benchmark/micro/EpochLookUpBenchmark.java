@@ -9,7 +9,7 @@ import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
 /** Where an epoch ends: of the latest each fetch asks, of an older one who may have diverged. */
-public class EpochLookUpBenchmark extends Piece {
+public class EpochLookUpBenchmark extends MicroBenchmark {
   @Param({"1", "20", "1000"})
   public int epochs;
 

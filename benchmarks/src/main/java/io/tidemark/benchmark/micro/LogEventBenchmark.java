@@ -8,7 +8,7 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;
 
 /** The event of 64 KiB of batches, into the journal's buffer and back. */
-public class LogEventBenchmark extends Piece {
+public class LogEventBenchmark extends MicroBenchmark {
   private final LogSerializer serializer = new LogSerializer(null);
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(128 * 1024);
   private final LogEvent event = new BatchesAppended(ByteBuffer.allocate(64 * 1024), 5);

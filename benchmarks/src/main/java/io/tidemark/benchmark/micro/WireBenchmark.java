@@ -20,7 +20,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /** A follower's fetch and its answer of 64 KiB, into the actor system's transport and back. */
-public class WireBenchmark extends Piece {
+public class WireBenchmark extends MicroBenchmark {
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(128 * 1024);
   private ActorSystem system;
   private WireSerializer serializer;
@@ -35,13 +35,13 @@ public class WireBenchmark extends Piece {
   public void start() {
     system = ActorSystem.create("wire", ConfigFactory.load());
     serializer = new WireSerializer((ExtendedActorSystem) system);
-    ActorRef<Reply> asker = Adapter.spawn(system, Behaviors.empty(), "asker");
+    ActorRef<Reply> requester = Adapter.spawn(system, Behaviors.empty(), "asker");
     PartitionId partition = new PartitionId(new UUID(1, 2), 0);
     request =
         new Ask(
             1,
             new FetchRequest(2, 7, null, 500, 1, partition, 1, 100, 100, 1, 0, 1 << 20, 100, ""),
-            asker);
+            requester);
     response =
         new Reply(1, FetchResponse.of(100, 0, 1, 1).withRecords(ByteBuffer.allocate(64 * 1024)));
     requestBytes = written(request);

@@ -29,7 +29,8 @@ final class CoordinatorLeaders {
               new PartitionId(id, i), partitions.get(i).leader(), partitions.get(i).leaderEpoch());
       topics
           .computeIfAbsent(topic, name -> new HashMap<>())
-          .merge(i, leader, (known, told) -> told.epoch() >= known.epoch() ? told : known);
+          .merge(
+              i, leader, (known, reported) -> reported.epoch() >= known.epoch() ? reported : known);
     }
   }
 

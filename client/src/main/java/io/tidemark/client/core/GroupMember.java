@@ -240,9 +240,9 @@ public final class GroupMember {
   }
 
   private void take(List<AssignedPartition> partitions, long now, List<MemberEffect> out) {
-    Set<PartitionId> wanted = new HashSet<>();
+    Set<PartitionId> targetPartitions = new HashSet<>();
     for (AssignedPartition each : partitions) {
-      wanted.add(each.partition());
+      targetPartitions.add(each.partition());
       if (!held.containsKey(each.partition()) && !leaving) {
         held.put(each.partition(), new Reading());
         commits.begin(new CommittedOffset(each.partition(), each.offset(), each.leaderEpoch()));
@@ -251,7 +251,7 @@ public final class GroupMember {
     }
     held.forEach(
         (partition, reading) -> {
-          if (!wanted.contains(partition)) {
+          if (!targetPartitions.contains(partition)) {
             revoke(partition, reading, now, out);
           }
         });
@@ -300,10 +300,10 @@ public final class GroupMember {
   private void takeBack(List<MemberEffect> out) {
     commitId = 0;
     commits.notCommitted();
-    dropUnheld(out);
+    dropUnassigned(out);
   }
 
-  private void dropUnheld(List<MemberEffect> out) {
+  private void dropUnassigned(List<MemberEffect> out) {
     if (!settings.isAlone()) {
       commits
           .drop(partition -> !held.containsKey(partition))
@@ -345,20 +345,20 @@ public final class GroupMember {
         new Failed(
             ErrorCode.REQUEST_TIMED_OUT,
             "the group's coordinator did not accept the commit within %d ms: %s"
-                .formatted(settings.commitTimeoutMs(), trouble())),
+                .formatted(settings.commitTimeoutMs(), lastFailure())),
         out);
-    giveUpUnanswered(now, out);
+    expireUnanswered(now, out);
     release(now, out);
     if (coordinator < 0) {
       lookUp(now, out);
     }
     sendCommit(now, out);
     sendHeartbeat(now, out);
-    sayGoodbye(now, out);
+    sendLeave(now, out);
     return out;
   }
 
-  private String trouble() {
+  private String lastFailure() {
     if (coordinator < 0) {
       return "no coordinator found; check that the brokers run and can be reached";
     }
@@ -367,7 +367,7 @@ public final class GroupMember {
         : "broker %d answered: %s".formatted(coordinator, lastRefusal);
   }
 
-  private void giveUpUnanswered(long now, List<MemberEffect> out) {
+  private void expireUnanswered(long now, List<MemberEffect> out) {
     boolean unanswered = false;
     if (heartbeatId != 0 && now >= heartbeatAt) {
       heartbeatId = 0;
@@ -399,7 +399,7 @@ public final class GroupMember {
       out.addAll(leave(now));
     } else if (!free.isEmpty() && !(transactional && leaving && free.size() < held.size())) {
       held.keySet().removeAll(free);
-      dropUnheld(out);
+      dropUnassigned(out);
       if (heartbeatId == 0) {
         heartbeatAt = now;
       }
@@ -442,8 +442,9 @@ public final class GroupMember {
   }
 
   private void sendHeartbeat(long now, List<MemberEffect> out) {
-    boolean wanted = !settings.isAlone() && goodbyeId == 0 && !(leaving && held.isEmpty());
-    if (wanted && coordinator >= 0 && heartbeatId == 0 && now >= heartbeatAt) {
+    boolean targetPartitions =
+        !settings.isAlone() && goodbyeId == 0 && !(leaving && held.isEmpty());
+    if (targetPartitions && coordinator >= 0 && heartbeatId == 0 && now >= heartbeatAt) {
       heartbeatId = nextRequest++;
       heartbeatAt = now + answerNanos();
       out.add(
@@ -461,7 +462,7 @@ public final class GroupMember {
     }
   }
 
-  private void sayGoodbye(long now, List<MemberEffect> out) {
+  private void sendLeave(long now, List<MemberEffect> out) {
     boolean isDone = commits.isIdle() || now >= leaveAt;
     if (!leaving || !held.isEmpty() || !isDone) {
       return;

@@ -184,7 +184,7 @@ final class PartitionQueue {
   /** Sends all batches that are due. */
   void send(PartitionId id, boolean flushing, long now, List<ProducerEffect> out) {
     if (transaction != null && identityLost) {
-      giveUp("an earlier record of the transaction has failed", out);
+      failPending("an earlier record of the transaction has failed", out);
     }
     if (leaderId < 0 || now < retryAt) {
       return;
@@ -275,7 +275,7 @@ final class PartitionQueue {
       return false;
     }
     if (settings.acks() == Acks.NONE) {
-      letGo(batch, out);
+      releaseBatch(batch, out);
       return response.error() != ErrorCode.NONE;
     }
     if (response.error() == ErrorCode.NONE) {
@@ -324,7 +324,7 @@ final class PartitionQueue {
   /**
    * Without acks, a batch counts as written once it is sent to the leader, whatever happens to it.
    */
-  private void letGo(OutgoingBatch batch, List<ProducerEffect> out) {
+  private void releaseBatch(OutgoingBatch batch, List<ProducerEffect> out) {
     forget(batch);
     inFlight.remove(batch);
     out.add(new Succeeded(batch.settle(), partition, -1));
@@ -360,7 +360,7 @@ final class PartitionQueue {
     while (!inFlight.isEmpty() && inFlight.peek().createdAt <= oldest) {
       fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, timedOut(), out);
     }
-    giveUpWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
+    failWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
     boolean lost = false;
     for (Iterator<OutgoingBatch> all = inFlight.iterator(); all.hasNext() && !lost; ) {
       OutgoingBatch batch = all.next();
@@ -372,30 +372,30 @@ final class PartitionQueue {
       }
     }
     if (settings.acks() == Acks.NONE) {
-      letUnansweredGo(now, out);
+      releaseUnanswered(now, out);
     } else {
       resend |= lost;
     }
     dropIdentity();
   }
 
-  private void letUnansweredGo(long now, List<ProducerEffect> out) {
+  private void releaseUnanswered(long now, List<ProducerEffect> out) {
     long unanswered = now - settings.requestTimeout().toNanos();
     inFlight.stream()
         .filter(batch -> batch.sentAt <= unanswered)
         .toList()
-        .forEach(batch -> letGo(batch, out));
+        .forEach(batch -> releaseBatch(batch, out));
   }
 
   /** Fails all batches, because the producer has ended. */
-  void giveUp(String reason, List<ProducerEffect> out) {
+  void failPending(String reason, List<ProducerEffect> out) {
     while (!inFlight.isEmpty()) {
       fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, reason, out);
     }
-    giveUpWaiting(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
+    failWaiting(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, reason, out);
   }
 
-  void giveUpWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
+  void failWaiting(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
     while (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
       out.add(new Failed(waiting.poll().settle(), error, partition, false, reason));
     }

@@ -56,7 +56,7 @@ final class PendingCommits {
   /**
    * @return false when all offsets are already committed
    */
-  boolean add(long token, List<CommittedOffset> offsets, long giveUpAt) {
+  boolean add(long token, List<CommittedOffset> offsets, long expiresAt) {
     boolean added = false;
     for (CommittedOffset offset : offsets) {
       if (!isCommitted(offset)) {
@@ -65,7 +65,7 @@ final class PendingCommits {
       }
     }
     if (added) {
-      gathered.put(token, giveUpAt);
+      gathered.put(token, expiresAt);
     }
     return added;
   }

@@ -244,7 +244,7 @@ public final class ProducerCore {
       waits |= !queue.isIdle();
     }
     if (!early.isEmpty()) {
-      giveUpEarly(
+      failEarly(
           now - settings.deliveryTimeout().toNanos(),
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
@@ -271,7 +271,7 @@ public final class ProducerCore {
   }
 
   /** No batches exist yet, so a flush completes when no record is before it. */
-  private void giveUpEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
+  private void failEarly(long oldest, ErrorCode error, String reason, List<ProducerEffect> out) {
     for (Early next = early.peek(); next != null; next = early.peek()) {
       if (next instanceof EarlyFlush flush) {
         out.add(new Flushed(flush.token()));
@@ -287,20 +287,20 @@ public final class ProducerCore {
   /** Fails the records that are not sent yet, because the client is not authorized. */
   public List<ProducerEffect> denied(ErrorCode error, String reason) {
     List<ProducerEffect> out = new ArrayList<>();
-    giveUpEarly(Long.MAX_VALUE, error, reason, out);
-    queues.forEach(queue -> queue.giveUpWaiting(Long.MAX_VALUE, error, reason, out));
+    failEarly(Long.MAX_VALUE, error, reason, out);
+    queues.forEach(queue -> queue.failWaiting(Long.MAX_VALUE, error, reason, out));
     withoutId.clear();
     flushes.settle(out);
     return out;
   }
 
   /** Fails all unacknowledged records, because the producer has ended. */
-  public List<ProducerEffect> giveUp(String reason) {
+  public List<ProducerEffect> failPending(String reason) {
     List<ProducerEffect> out = new ArrayList<>();
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
-    giveUpEarly(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, notFound, out);
-    queues.forEach(queue -> queue.giveUp(reason, out));
+    failEarly(Long.MAX_VALUE, ErrorCode.REQUEST_TIMED_OUT, notFound, out);
+    queues.forEach(queue -> queue.failPending(reason, out));
     flushes.settle(out);
     return out;
   }

@@ -66,7 +66,7 @@ public class ReaderCore {
   /** Replicas that could not return the wanted records after the leader's disk failed. */
   private final Set<Integer> unable = new HashSet<>();
 
-  private Wanted wanted;
+  private PendingRead pendingRead;
   private UUID topicId;
   private PartitionState state;
 
@@ -81,7 +81,7 @@ public class ReaderCore {
   private int askedBroker;
   private long sendAt;
   private long lookUpAt;
-  private long wantedSince;
+  private long pendingSince;
 
   /** Counts across calls that were given up; −1 after a result. */
   private long unansweredSince = -1;
@@ -90,7 +90,7 @@ public class ReaderCore {
   private boolean complained;
 
   /** Whether any broker has answered. */
-  private boolean heard;
+  private boolean hasReceivedResponse;
 
   /** The error in the last answer. */
   private ErrorCode lastError = ErrorCode.NONE;
@@ -110,7 +110,7 @@ public class ReaderCore {
    */
   public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
     notBefore(lastEpoch);
-    wanted = new Wanted.Records(offset, lastEpoch, maxBytes);
+    pendingRead = new PendingRead.Records(offset, lastEpoch, maxBytes);
     return step(now);
   }
 
@@ -120,7 +120,7 @@ public class ReaderCore {
    */
   public void notBefore(int leaderEpoch) {
     leastEpoch = Math.max(leastEpoch, leaderEpoch);
-    outstanding &= state == null || !isDeposed();
+    outstanding &= state == null || !isLeaderEpochStale();
   }
 
   public void setIsolation(IsolationLevel level) {
@@ -129,7 +129,7 @@ public class ReaderCore {
 
   /** Ends the current call, because the topic was created again and has other epochs. */
   public void topicIsNew() {
-    giveUp();
+    cancelRead();
     leastEpoch = -1;
   }
 
@@ -141,13 +141,13 @@ public class ReaderCore {
    * @param timestamp only for {@link Position#AT_TIME}, in ms since the epoch
    */
   public List<ReaderEffect> find(Position position, long timestamp, long now) {
-    wanted = new Wanted.Offset(position, timestamp);
+    pendingRead = new PendingRead.Offset(position, timestamp);
     return step(now);
   }
 
   /** Deletes the records before the offset; −1 deletes all committed records. */
   public List<ReaderEffect> deleteBefore(long offset, long now) {
-    wanted = new Wanted.Deletion(offset);
+    pendingRead = new PendingRead.Deletion(offset);
     return step(now);
   }
 
@@ -155,7 +155,7 @@ public class ReaderCore {
     List<ReaderEffect> out = new ArrayList<>();
     outstanding = false;
     sendAt = now;
-    wantedSince = now;
+    pendingSince = now;
     unansweredSince = unansweredSince < 0 ? now : unansweredSince;
     describedInThisCall = false;
     lastError = ErrorCode.NONE;
@@ -165,19 +165,19 @@ public class ReaderCore {
   }
 
   /** Drops the current request, because the caller no longer waits. */
-  public void giveUp() {
-    wanted = null;
+  public void cancelRead() {
+    pendingRead = null;
     outstanding = false;
   }
 
   private void settled() {
-    wanted = null;
+    pendingRead = null;
     unansweredSince = -1;
     complained = false;
   }
 
   private void send(long now, List<ReaderEffect> out) {
-    if (wanted == null || outstanding || now < sendAt) {
+    if (pendingRead == null || outstanding || now < sendAt) {
       return;
     }
     int broker = broker(now);
@@ -195,32 +195,32 @@ public class ReaderCore {
   private ReplicaRequest<?> request(int broker, long now) {
     PartitionId id = new PartitionId(topicId, partition);
     int epoch = state.leaderEpoch();
-    if (wanted instanceof Wanted.Records records) {
+    if (pendingRead instanceof PendingRead.Records records) {
       return FetchRequest.reader(id, epoch, records.offset(), MAX_WAIT_MS, records.maxBytes())
           .after(broker == state.leader() ? records.lastEpoch() : -1)
           .in(now >= leaderOnlyUntil && broker == state.leader() ? rack : "")
           .with(isolation);
-    } else if (wanted instanceof Wanted.Offset offset) {
+    } else if (pendingRead instanceof PendingRead.Offset offset) {
       return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
-    } else if (wanted instanceof Wanted.Deletion deletion) {
+    } else if (pendingRead instanceof PendingRead.Deletion deletion) {
       return new DeleteRecordsRequest(id, epoch, deletion.offset());
     }
-    throw new IllegalStateException("unknown request " + wanted);
+    throw new IllegalStateException("unknown request " + pendingRead);
   }
 
-  private boolean isDeposed() {
+  private boolean isLeaderEpochStale() {
     return state.leaderEpoch() < leastEpoch;
   }
 
   private int broker(long now) {
-    if (state == null || isDeposed()) {
+    if (state == null || isLeaderEpochStale()) {
       return -1;
     }
     if (isFixed()) {
       return state.replicas().contains(onlyBroker) ? onlyBroker : -1;
     }
     boolean isPreferred =
-        preferred >= 0 && now < preferredUntil && wanted instanceof Wanted.Records;
+        preferred >= 0 && now < preferredUntil && pendingRead instanceof PendingRead.Records;
     return isPreferred ? preferred : state.leader();
   }
 
@@ -228,7 +228,7 @@ public class ReaderCore {
    * Only records can be read from a specific replica. Requests for offsets always go to the leader.
    */
   private boolean isFixed() {
-    return onlyBroker >= 0 && wanted instanceof Wanted.Records;
+    return onlyBroker >= 0 && pendingRead instanceof PendingRead.Records;
   }
 
   private boolean askedPreferred() {
@@ -255,7 +255,7 @@ public class ReaderCore {
    */
   public List<ReaderEffect> described(UUID id, PartitionState newState, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    heard = true;
+    hasReceivedResponse = true;
     describedInThisCall = true;
     if (newState == null) {
       missingSince = missingSince < 0 ? now : missingSince;
@@ -291,7 +291,7 @@ public class ReaderCore {
 
   private List<ReaderEffect> fetched(long answeredId, FetchResponse answer, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (!isAnswer(answeredId) || !(wanted instanceof Wanted.Records records)) {
+    if (!isAnswer(answeredId) || !(pendingRead instanceof PendingRead.Records records)) {
       return out;
     }
     FetchResponse response = records.withoutGap(answer);
@@ -330,7 +330,7 @@ public class ReaderCore {
       }
       case KAFKA_STORAGE_ERROR -> {
         if (onlyBroker < 0) {
-          passOverLeader(now);
+          readFromFollower(now);
         }
         if (preferred >= 0) {
           send(now, out);
@@ -340,16 +340,16 @@ public class ReaderCore {
           // Other replicas may have come into sync since the last look-up.
           retry(response.error(), now, out);
         } else {
-          retryOrGiveUp(response.error(), now, out);
+          retryOrFail(response.error(), now, out);
         }
       }
-      default -> retryOrGiveUp(response.error(), now, out);
+      default -> retryOrFail(response.error(), now, out);
     }
     return out;
   }
 
   /** Reads from another in-sync replica, because all of them have the committed records. */
-  private void passOverLeader(long now) {
+  private void readFromFollower(long now) {
     unable.add(askedBroker);
     preferred = state.isr().stream().filter(id -> !unable.contains(id)).findFirst().orElse(-1);
     preferredUntil = now + PREFERENCE_NANOS;
@@ -358,7 +358,7 @@ public class ReaderCore {
 
   private List<ReaderEffect> listed(long answeredId, ListOffsetsResponse response, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (!isAnswer(answeredId) || !(wanted instanceof Wanted.Offset)) {
+    if (!isAnswer(answeredId) || !(pendingRead instanceof PendingRead.Offset)) {
       return out;
     }
     outstanding = false;
@@ -367,14 +367,14 @@ public class ReaderCore {
         settled();
         out.add(new ReaderEffect.DeliverOffset(response.offset()));
       }
-      default -> retryOrGiveUp(response.error(), now, out);
+      default -> retryOrFail(response.error(), now, out);
     }
     return out;
   }
 
   private List<ReaderEffect> deleted(long answeredId, DeleteRecordsResponse response, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (!isAnswer(answeredId) || !(wanted instanceof Wanted.Deletion deletion)) {
+    if (!isAnswer(answeredId) || !(pendingRead instanceof PendingRead.Deletion deletion)) {
       return out;
     }
     outstanding = false;
@@ -387,7 +387,7 @@ public class ReaderCore {
         settled();
         out.add(new ReaderEffect.OutOfRange(deletion.offset()));
       }
-      default -> retryOrGiveUp(response.error(), now, out);
+      default -> retryOrFail(response.error(), now, out);
     }
     return out;
   }
@@ -396,7 +396,7 @@ public class ReaderCore {
     return outstanding && answeredId == requestId;
   }
 
-  private void retryOrGiveUp(ErrorCode error, long now, List<ReaderEffect> out) {
+  private void retryOrFail(ErrorCode error, long now, List<ReaderEffect> out) {
     if (error.isRetriable()) {
       retry(error, now, out);
     } else {
@@ -413,7 +413,7 @@ public class ReaderCore {
 
   public List<ReaderEffect> timePassed(long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (wanted == null) {
+    if (pendingRead == null) {
       return out;
     }
     if (outstanding && now >= sendAt) {
@@ -424,14 +424,14 @@ public class ReaderCore {
       }
     }
     boolean isMissing = state == null && missingSince >= 0;
-    if (isMissing && now - Math.max(missingSince, wantedSince) >= MISSING_NANOS) {
+    if (isMissing && now - Math.max(missingSince, pendingSince) >= MISSING_NANOS) {
       settled();
       out.add(new ReaderEffect.Refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
       return out;
     }
-    if (!complained && now - wantedSince >= COMPLAIN_NANOS) {
+    if (!complained && now - pendingSince >= COMPLAIN_NANOS) {
       complained = true;
-      out.add(new ReaderEffect.Complain(trouble()));
+      out.add(new ReaderEffect.ReportError(lastFailure()));
     }
     if (!outstanding || now - unansweredSince >= LATE_NANOS) {
       lookUp(now, out);
@@ -440,41 +440,41 @@ public class ReaderCore {
     return out;
   }
 
-  public ReaderEffect.Trouble trouble() {
-    if (!heard) {
-      return new ReaderEffect.Trouble(
+  public ReaderEffect.ReadError lastFailure() {
+    if (!hasReceivedResponse) {
+      return new ReaderEffect.ReadError(
           ErrorCode.REQUEST_TIMED_OUT,
           "no broker answers; check the brokers' addresses and that they run");
     }
     if (state == null) {
-      return new ReaderEffect.Trouble(
+      return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "this topic or partition does not exist; create it, or check the name");
     }
-    if (isDeposed()) {
-      return new ReaderEffect.Trouble(
+    if (isLeaderEpochStale()) {
+      return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_LEADER_EPOCH,
           ("records of leader epoch %d were read before, but the brokers that answer only know epoch %d;"
                   + " check that all brokers run and can be reached")
               .formatted(leastEpoch, state.leaderEpoch()));
     }
     if (isFixed() && !state.replicas().contains(onlyBroker)) {
-      return new ReaderEffect.Trouble(
+      return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "broker %d has no replica of this partition; the brokers %s have one"
               .formatted(onlyBroker, state.replicas()));
     }
     if (!isFixed() && state.leader() == PartitionState.NO_LEADER) {
-      return new ReaderEffect.Trouble(
+      return new ReaderEffect.ReadError(
           ErrorCode.LEADER_NOT_AVAILABLE,
           "the partition has no leader; start one of the brokers %s".formatted(candidates()));
     }
     int broker = isFixed() ? onlyBroker : state.leader();
     return lastError != ErrorCode.NONE
-        ? new ReaderEffect.Trouble(
+        ? new ReaderEffect.ReadError(
             lastError,
             "broker %d returned this error; see its log for the reason".formatted(broker))
-        : new ReaderEffect.Trouble(
+        : new ReaderEffect.ReadError(
             ErrorCode.REQUEST_TIMED_OUT,
             "the replica on broker %d does not answer; it is starting, or its node is down or unreachable"
                 .formatted(broker));
@@ -488,6 +488,6 @@ public class ReaderCore {
   }
 
   public boolean isIdle() {
-    return wanted == null;
+    return pendingRead == null;
   }
 }

@@ -38,8 +38,8 @@ public sealed interface ReaderEffect {
   record Refused(ErrorCode error) implements ReaderEffect {}
 
   /** The request takes long, and the reader keeps trying. Sent once until the next answer. */
-  record Complain(Trouble trouble) implements ReaderEffect {}
+  record ReportError(ReadError lastFailure) implements ReaderEffect {}
 
   /** The reason why there is no answer yet. */
-  record Trouble(ErrorCode error, String reason) {}
+  record ReadError(ErrorCode error, String reason) {}
 }

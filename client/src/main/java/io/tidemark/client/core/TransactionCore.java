@@ -53,7 +53,7 @@ public final class TransactionCore {
   private List<TransactionEffect> out = new ArrayList<>();
   private TransactionalProducer producer;
   private Call call = Call.NONE;
-  private long giveUpAt;
+  private long expiresAt;
 
   /** The result once all requests have succeeded. */
   private TransactionEffect result;
@@ -68,7 +68,7 @@ public final class TransactionCore {
   private int attempts;
   private long sendAt;
   private long lookUpAt;
-  private String trouble = "";
+  private String lastFailure = "";
 
   public TransactionCore(InitProducer init, ProducerCoreSettings settings) {
     this.settings = settings;
@@ -96,8 +96,8 @@ public final class TransactionCore {
 
   private List<TransactionEffect> start(Call started, long now) {
     call = started;
-    giveUpAt = now + settings.deliveryTimeout().toNanos();
-    trouble = "check that the brokers run and can be reached";
+    expiresAt = now + settings.deliveryTimeout().toNanos();
+    lastFailure = "check that the brokers run and can be reached";
     return timePassed(now);
   }
 
@@ -150,7 +150,7 @@ public final class TransactionCore {
 
   private void failed(ErrorCode error, String reason, long now) {
     if (error.isRetriable()) {
-      trouble = reason;
+      lastFailure = reason;
       sendAt = now + settings.retryBackoff().toNanos();
     } else if (requests.peek() instanceof GroupRequest
         || error == ErrorCode.TRANSACTION_ABORTABLE) {
@@ -172,8 +172,8 @@ public final class TransactionCore {
       finish(fatal == null ? new Begun(producer) : fatal);
     } else if (requests.isEmpty() && call == Call.END) {
       finish(result);
-    } else if (call != Call.NONE && now >= giveUpAt) {
-      giveUp();
+    } else if (call != Call.NONE && now >= expiresAt) {
+      failOnTimeout();
     }
     if (!requests.isEmpty()) {
       send(now);
@@ -183,10 +183,10 @@ public final class TransactionCore {
     return effects;
   }
 
-  private void giveUp() {
+  private void failOnTimeout() {
     String reason =
         "no answer from the coordinator within the delivery timeout of %d ms: %s"
-            .formatted(settings.deliveryTimeout().toMillis(), trouble);
+            .formatted(settings.deliveryTimeout().toMillis(), lastFailure);
     if (requests.peek() instanceof GroupRequest) {
       abortBecause(new Aborted(ErrorCode.REQUEST_TIMED_OUT, reason));
     }

@@ -33,13 +33,13 @@ public final class ActorTransport implements BrokerTransport {
 
   @Override
   public <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
     ActorSelection broker = brokers.at(address);
     // First, because the broker may start between the two messages.
-    CompletableFuture<Object> absence = absence(broker, address, patience);
+    CompletableFuture<Object> absence = absence(broker, address, timeout);
     CompletionStage<Object> answer =
         Patterns.askWithReplyTo(
-            broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), patience);
+            broker, replyTo -> question.apply(Adapter.toTyped(replyTo)), timeout);
     return CompletableFuture.anyOf(answer.toCompletableFuture(), absence);
   }
 
@@ -54,9 +54,9 @@ public final class ActorTransport implements BrokerTransport {
    * completes.
    */
   private static CompletableFuture<Object> absence(
-      ActorSelection broker, String address, Duration patience) {
+      ActorSelection broker, String address, Duration timeout) {
     CompletableFuture<Object> absence = new CompletableFuture<>();
-    Patterns.ask(broker, new Identify(address), patience)
+    Patterns.ask(broker, new Identify(address), timeout)
         .thenAccept(
             found -> {
               if (((ActorIdentity) found).getActorRef().isEmpty()) {

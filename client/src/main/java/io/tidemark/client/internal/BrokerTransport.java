@@ -13,7 +13,7 @@ public interface BrokerTransport {
 
   /** Fails with a {@link java.util.concurrent.TimeoutException}, or with {@link Unanswered}. */
   <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience);
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout);
 
   /** Returns false, and sends nothing, when the request must go to the replica's own actor. */
   boolean tellReplica(String address, ReplicaMessage.Ask ask);

@@ -49,10 +49,10 @@ public final class ClientPortTransport implements BrokerTransport {
   /** Completes on another thread, because the application's code must not stop the connections. */
   @Override
   public <T> CompletionStage<Object> ask(
-      String address, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
     return to(address)
         .ask(question.apply(null))
-        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS)
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .handleAsync(
             (answer, failure) -> {
               if (failure instanceof IOException) {

@@ -57,7 +57,7 @@ public final class ClusterNodes {
   }
 
   /** Sends to one of the known brokers, in turn. */
-  public void tellAny(BrokerMessage message) {
+  public void sendToAny(BrokerMessage message) {
     tell(nextAddress(), message);
   }
 
@@ -90,31 +90,31 @@ public final class ClusterNodes {
 
   private CompletionStage<TopicDescribed> lookUp(String topic, int brokers) {
     CompletionStage<TopicDescribed> found =
-        askAny(TopicDescribed.class, asker -> new DescribeTopic(topic, asker), DESCRIBE);
+        askAny(TopicDescribed.class, requester -> new DescribeTopic(topic, requester), DESCRIBE);
     return brokers > 1 ? found.exceptionallyCompose(failure -> lookUp(topic, brokers - 1)) : found;
   }
 
   public <T> CompletionStage<T> askAny(
-      Class<T> answer, Function<ActorRef<T>, BrokerMessage> question, Duration patience) {
-    return ask(nextAddress(), answer, question, patience);
+      Class<T> answer, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+    return ask(nextAddress(), answer, question, timeout);
   }
 
   public <T> CompletionStage<T> ask(
       String address,
       Class<T> answer,
       Function<ActorRef<T>, BrokerMessage> question,
-      Duration patience) {
+      Duration timeout) {
     return transport
-        .ask(address, question, patience)
+        .ask(address, question, timeout)
         .handle(
             (answered, failure) -> {
-              if (Asking.cause(failure) instanceof TimeoutException) {
+              if (RequestRetrier.cause(failure) instanceof TimeoutException) {
                 silentSince.put(address, System.nanoTime());
                 return CompletableFuture.<T>failedFuture(
                     new Unanswered(
                         ErrorCode.REQUEST_TIMED_OUT,
                         "the broker at %s did not answer within %s; check that it runs and can be reached"
-                            .formatted(address, patience)));
+                            .formatted(address, timeout)));
               }
               if (failure == null) {
                 silentSince.remove(address);

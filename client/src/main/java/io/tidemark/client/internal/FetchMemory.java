@@ -84,7 +84,7 @@ public final class FetchMemory {
     }
 
     /** Records that all records up to this offset have been emitted. */
-    public void handedOn(long offset) {
+    public void markEmitted(long offset) {
       if (offset >= oldestEnd) {
         release(offset);
       }

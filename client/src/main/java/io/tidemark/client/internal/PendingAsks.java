@@ -24,11 +24,11 @@ final class PendingAsks {
    * @param content equal for a request and its retries
    */
   private record Key(
-      BrokerConnection connection, ActorRef<?> asker, int partition, Object content) {
+      BrokerConnection connection, ActorRef<?> requester, int partition, Object content) {
     /** Leaves the content out: it is costly to hash, and few requests wait for one partition. */
     @Override
     public int hashCode() {
-      return 31 * asker.hashCode() + partition;
+      return 31 * requester.hashCode() + partition;
     }
   }
 

@@ -18,13 +18,13 @@ public final class TopicSearch {
   /** A new topic is not known to all brokers immediately. */
   private static final long COMPLAIN_NANOS = 5_000_000_000L;
 
-  private static final long GIVE_UP_NANOS = 30_000_000_000L;
+  private static final long SEARCH_TIMEOUT_NANOS = 30_000_000_000L;
   public static final String NO_SUCH_TOPIC =
       "this topic does not exist; create it, or check the name";
 
   private static final class Missing {
     private String reason = "no broker answers; check the brokers' addresses and that they run";
-    private boolean told;
+    private boolean reported;
 
     /** When a broker first answered that the topic does not exist; −1 before that. */
     private long deniedSince = -1;
@@ -57,11 +57,11 @@ public final class TopicSearch {
   }
 
   /** Returns a topic that does not exist and is no longer waited for. */
-  public Optional<String> givenUp(long now) {
+  public Optional<String> timeoutError(long now) {
     Optional<String> topic =
         missing.entrySet().stream()
             .filter(it -> it.getValue().deniedSince >= 0)
-            .filter(it -> now - it.getValue().deniedSince >= GIVE_UP_NANOS)
+            .filter(it -> now - it.getValue().deniedSince >= SEARCH_TIMEOUT_NANOS)
             .map(Map.Entry::getKey)
             .findFirst();
     topic.ifPresent(missing::remove);
@@ -69,17 +69,17 @@ public final class TopicSearch {
   }
 
   /** Returns the complaints to report now, one per topic. */
-  public List<String> complaints(long now) {
-    List<String> complaints = new ArrayList<>();
+  public List<String> errorsToReport(long now) {
+    List<String> errorsToReport = new ArrayList<>();
     if (now >= COMPLAIN_NANOS) {
       missing.forEach(
           (topic, each) -> {
-            if (!each.told) {
-              each.told = true;
-              complaints.add("topic '%s': %s".formatted(topic, each.reason));
+            if (!each.reported) {
+              each.reported = true;
+              errorsToReport.add("topic '%s': %s".formatted(topic, each.reason));
             }
           });
     }
-    return complaints;
+    return errorsToReport;
   }
 }

@@ -131,7 +131,7 @@ class PreferredReadReplicaTest {
   void who_could_not_give_one_offset_is_asked_for_the_next() {
     answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
     assertEquals(2, asked.broker());
-    reader.giveUp();
+    reader.cancelRead();
     reader.described(new UUID(7, 7), led(2, 4), now);
 
     read(13);

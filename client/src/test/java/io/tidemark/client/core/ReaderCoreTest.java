@@ -80,9 +80,10 @@ class ReaderCoreTest {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
-    List<ReaderEffect> told = reader.answered(id, holding(batchAt(5), batchAt(6), batchAt(8)), 2);
+    List<ReaderEffect> emitted =
+        reader.answered(id, holding(batchAt(5), batchAt(6), batchAt(8)), 2);
 
-    ReaderEffect.Deliver delivered = (ReaderEffect.Deliver) told.get(0);
+    ReaderEffect.Deliver delivered = (ReaderEffect.Deliver) emitted.get(0);
     assertEquals(
         List.of(5L, 6L),
         RecordBatches.list(delivered.response().records()).stream()
@@ -96,9 +97,9 @@ class ReaderCoreTest {
     only.read(5, -1, 100, 0);
     long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
 
-    List<ReaderEffect> told = only.answered(id, holding(batchAt(6)), 2);
+    List<ReaderEffect> emitted = only.answered(id, holding(batchAt(6)), 2);
 
-    assertEquals(List.of(new ReaderEffect.Refused(ErrorCode.KAFKA_STORAGE_ERROR)), told);
+    assertEquals(List.of(new ReaderEffect.Refused(ErrorCode.KAFKA_STORAGE_ERROR)), emitted);
   }
 
   @Test
@@ -106,9 +107,9 @@ class ReaderCoreTest {
     reader.read(5, -1, 100, 0);
     long old = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
-    ReaderEffect.Send anew = fetchIn(reader.described(TOPIC, led(2, 4), 2));
+    ReaderEffect.Send repeatedFetch = fetchIn(reader.described(TOPIC, led(2, 4), 2));
 
-    assertEquals(2, anew.broker());
+    assertEquals(2, repeatedFetch.broker());
     assertTrue(reader.answered(old, FetchResponse.of(5, 0, 1, 3), 3).isEmpty());
   }
 
@@ -153,7 +154,7 @@ class ReaderCoreTest {
   void callers_that_give_up_early_do_not_hide_a_silent_leader() {
     reader.read(5, -1, 100, 0);
     reader.described(TOPIC, led(1, 3), 1);
-    reader.giveUp();
+    reader.cancelRead();
     reader.read(5, -1, 100, 200 * MS);
 
     assertEquals(List.of(new ReaderEffect.AskTopic(true)), reader.timePassed(250 * MS));
@@ -179,10 +180,10 @@ class ReaderCoreTest {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
-    List<ReaderEffect> told =
+    List<ReaderEffect> emitted =
         reader.answered(id, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3), 2);
 
-    assertEquals(List.of(new ReaderEffect.OutOfRange(5)), told);
+    assertEquals(List.of(new ReaderEffect.OutOfRange(5)), emitted);
   }
 
   @Test
@@ -225,44 +226,44 @@ class ReaderCoreTest {
     only.read(5, -1, 100, 0);
     long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
 
-    List<ReaderEffect> told =
+    List<ReaderEffect> emitted =
         only.answered(id, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 3), 2);
 
-    assertEquals(List.of(new ReaderEffect.Refused(ErrorCode.KAFKA_STORAGE_ERROR)), told);
+    assertEquals(List.of(new ReaderEffect.Refused(ErrorCode.KAFKA_STORAGE_ERROR)), emitted);
     assertTrue(only.isIdle());
   }
 
-  private List<ReaderEffect.Complain> complaints(long now) {
+  private List<ReaderEffect.ReportError> errorsToReport(long now) {
     return reader.timePassed(now).stream()
-        .filter(ReaderEffect.Complain.class::isInstance)
-        .map(ReaderEffect.Complain.class::cast)
+        .filter(ReaderEffect.ReportError.class::isInstance)
+        .map(ReaderEffect.ReportError.class::cast)
         .toList();
   }
 
   @Test
   void what_takes_long_is_complained_of_once_with_the_reason() {
     reader.find(Position.LATEST, -1, 0);
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, reader.trouble().error());
-    assertTrue(complaints(4_900 * MS).isEmpty());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, reader.lastFailure().error());
+    assertTrue(errorsToReport(4_900 * MS).isEmpty());
     reader.described(null, null, 4_950 * MS);
 
-    List<ReaderEffect.Complain> told = complaints(5_000 * MS);
+    List<ReaderEffect.ReportError> emitted = errorsToReport(5_000 * MS);
 
-    assertEquals(1, told.size());
-    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, told.get(0).trouble().error());
-    assertTrue(complaints(20_000 * MS).isEmpty());
+    assertEquals(1, emitted.size());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, emitted.get(0).lastFailure().error());
+    assertTrue(errorsToReport(20_000 * MS).isEmpty());
   }
 
   @Test
   void after_an_answer_the_next_outage_is_complained_of_again() {
     reader.read(5, -1, 100, 0);
-    assertEquals(1, complaints(5_000 * MS).size());
+    assertEquals(1, errorsToReport(5_000 * MS).size());
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 5_001 * MS)).requestId();
     reader.answered(id, FetchResponse.of(5, 0, 1, 3), 5_002 * MS);
     reader.read(5, -1, 100, 6_000 * MS);
 
-    assertTrue(complaints(10_900 * MS).isEmpty());
-    assertEquals(1, complaints(11_100 * MS).size());
+    assertTrue(errorsToReport(10_900 * MS).isEmpty());
+    assertEquals(1, errorsToReport(11_100 * MS).size());
   }
 
   @Test
@@ -284,14 +285,14 @@ class ReaderCoreTest {
     List<ReaderEffect> sent = other.described(TOPIC, led(1, 3), 1);
 
     assertTrue(sent.stream().noneMatch(ReaderEffect.Send.class::isInstance), sent::toString);
-    assertTrue(other.trouble().reason().contains("broker 9"), other.trouble().reason());
+    assertTrue(other.lastFailure().reason().contains("broker 9"), other.lastFailure().reason());
   }
 
   @Test
   void what_was_given_up_makes_way_for_the_next() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
-    reader.giveUp();
+    reader.cancelRead();
     assertTrue(reader.isIdle());
 
     reader.read(7, -1, 100, 2);

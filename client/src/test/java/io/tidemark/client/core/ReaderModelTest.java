@@ -117,7 +117,7 @@ class ReaderModelTest {
     void run() {
       read();
       for (int i = 0; i < 300; i++) {
-        trouble();
+        injectFault();
         step();
       }
       healed = true;
@@ -134,7 +134,7 @@ class ReaderModelTest {
       }
     }
 
-    private void trouble() {
+    private void injectFault() {
       switch (random.nextInt(30)) {
         case 0 -> elect(log.size());
         case 1 -> elect(isClean ? log.size() : Math.max(start, log.size() - random.nextInt(6)));
@@ -193,22 +193,22 @@ class ReaderModelTest {
     }
 
     private void perform(List<ReaderEffect> effects) {
-      ReaderCore asking = reader;
+      ReaderCore requesting = reader;
       for (ReaderEffect effect : effects) {
         if (effect instanceof ReaderEffect.AskTopic) {
           PartitionState state = state(described());
-          arrives(() -> answer(asking, () -> reader.described(TOPIC, state, now)));
+          arrives(() -> answer(requesting, () -> reader.described(TOPIC, state, now)));
         } else if (effect instanceof ReaderEffect.Send send
             && send.request() instanceof FetchRequest request) {
           FetchResponse response = fetch(send.broker(), request);
-          arrives(() -> answer(asking, () -> reader.answered(send.requestId(), response, now)));
+          arrives(() -> answer(requesting, () -> reader.answered(send.requestId(), response, now)));
         } else if (effect instanceof ReaderEffect.Send send) {
           Leader at = leaderAt(send.broker());
           ErrorCode error = errorOf(at, send.broker(), send.request().leaderEpoch());
           ListOffsetsResponse response =
               new ListOffsetsResponse(
                   error, at.start(), -1, new FetchResponse.CurrentLeader(at.id(), at.epoch()));
-          arrives(() -> answer(asking, () -> reader.answered(send.requestId(), response, now)));
+          arrives(() -> answer(requesting, () -> reader.answered(send.requestId(), response, now)));
         } else if (effect instanceof ReaderEffect.Deliver deliver) {
           taken(deliver.response());
           read();
@@ -231,8 +231,8 @@ class ReaderModelTest {
     }
 
     /** One that has made way for the next hears nothing any more. */
-    private void answer(ReaderCore asking, Supplier<List<ReaderEffect>> answer) {
-      if (asking == reader) {
+    private void answer(ReaderCore requesting, Supplier<List<ReaderEffect>> answer) {
+      if (requesting == reader) {
         perform(answer.get());
       }
     }

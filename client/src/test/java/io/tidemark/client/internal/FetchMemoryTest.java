@@ -59,13 +59,13 @@ class FetchMemoryTest {
     share.fetched(9, 100);
     share.fetched(19, 50);
 
-    share.handedOn(8);
+    share.markEmitted(8);
     assertEquals(150, memory.held());
-    share.handedOn(9);
+    share.markEmitted(9);
     assertEquals(50, memory.held());
-    share.handedOn(10);
+    share.markEmitted(10);
     assertEquals(50, memory.held());
-    share.handedOn(19);
+    share.markEmitted(19);
     assertEquals(0, memory.held());
   }
 
@@ -80,10 +80,10 @@ class FetchMemoryTest {
     CompletionStage<Done> next = a.mayFetch();
     assertFalse(isDone(next));
     assertTrue(isDone(b.mayFetch()), "it has nothing");
-    a.handedOn(9);
+    a.markEmitted(9);
     assertFalse(isDone(next));
     assertTrue(isDone(a.mayFetch()), "there is room again");
-    a.handedOn(19);
+    a.markEmitted(19);
 
     assertTrue(isDone(next));
   }

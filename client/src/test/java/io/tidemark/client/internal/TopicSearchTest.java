@@ -16,12 +16,12 @@ class TopicSearchTest {
     assertEquals(List.of("orders"), search.due(0));
     search.described("orders", false, 0);
     assertTrue(search.due(SECOND / 2).isEmpty());
-    assertTrue(search.complaints(4 * SECOND).isEmpty());
+    assertTrue(search.errorsToReport(4 * SECOND).isEmpty());
 
     assertEquals(
         List.of("topic 'orders': this topic does not exist; create it, or check the name"),
-        search.complaints(5 * SECOND));
-    assertTrue(search.complaints(6 * SECOND).isEmpty());
+        search.errorsToReport(5 * SECOND));
+    assertTrue(search.errorsToReport(6 * SECOND).isEmpty());
     assertEquals(List.of("orders"), search.due(6 * SECOND));
   }
 
@@ -30,7 +30,7 @@ class TopicSearchTest {
     search.described("orders", true, 0);
 
     assertTrue(search.due(SECOND).isEmpty());
-    assertTrue(search.complaints(9 * SECOND).isEmpty());
+    assertTrue(search.errorsToReport(9 * SECOND).isEmpty());
   }
 
   @Test
@@ -38,17 +38,17 @@ class TopicSearchTest {
     search.described("orders", false, SECOND);
     search.described("orders", false, 20 * SECOND);
 
-    assertTrue(search.givenUp(30 * SECOND).isEmpty());
-    assertEquals("orders", search.givenUp(31 * SECOND).orElseThrow());
+    assertTrue(search.timeoutError(30 * SECOND).isEmpty());
+    assertEquals("orders", search.timeoutError(31 * SECOND).orElseThrow());
   }
 
   @Test
   void one_of_which_no_broker_has_told_is_not_given_up() {
-    assertTrue(search.givenUp(3_600 * SECOND).isEmpty());
+    assertTrue(search.timeoutError(3_600 * SECOND).isEmpty());
   }
 
   @Test
   void silence_is_told_as_silence() {
-    assertTrue(search.complaints(5 * SECOND).get(0).contains("no broker answers"));
+    assertTrue(search.errorsToReport(5 * SECOND).get(0).contains("no broker answers"));
   }
 }

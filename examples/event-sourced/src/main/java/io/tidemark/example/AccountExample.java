@@ -27,7 +27,7 @@ import java.util.function.Function;
 /** Opens an account in a directory, deposits, withdraws, and shows what the journal holds then. */
 public final class AccountExample {
   private static final String NUMBER = "4711";
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * What one run of the application saw.
@@ -107,8 +107,7 @@ public final class AccountExample {
       ActorSystem<Account.Command> account, Function<ActorRef<Long>, Account.Command> command)
       throws Exception {
     CompletableFuture<Long> answer =
-        AskPattern.<Account.Command, Long>ask(
-                account, command::apply, PATIENCE, account.scheduler())
+        AskPattern.<Account.Command, Long>ask(account, command::apply, TIMEOUT, account.scheduler())
             .toCompletableFuture();
     account.getWhenTerminated().thenRun(() -> answer.completeExceptionally(new StoppedException()));
     try {
@@ -129,6 +128,6 @@ public final class AccountExample {
 
   private static <T> T get(CompletionStage<T> stage)
       throws InterruptedException, ExecutionException, TimeoutException {
-    return stage.toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 }

@@ -73,9 +73,9 @@ class AccountExampleTest {
     run.environment().merge("PATH", directory.toString(), (old, first) -> first + ":" + old);
 
     Process process = run.start();
-    String told = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-    assertEquals("usage: examples/event-sourced/run DIRECTORY\n", told);
+    assertEquals("usage: examples/event-sourced/run DIRECTORY\n", printed);
     assertEquals(2, process.waitFor());
   }
 }

@@ -27,7 +27,7 @@ public final class Exchange {
   }
 
   /** The client waits for nothing. */
-  public void answerNothing() {
+  public void completeWithoutResponse() {
     end(Outcome.SILENCE);
   }
 

@@ -89,7 +89,7 @@ public final class ConsumerHeartbeats {
               data.groupId(), Members.idOf(instance, id), id, SESSION_TIMEOUT_MS, nothing);
       subscribe(member, data, caller);
       member.client = client;
-      member.tellGeneration(MEMBER_EPOCH);
+      member.reportGeneration(MEMBER_EPOCH);
       groups.ask(
           caller,
           member.join(),
@@ -97,7 +97,7 @@ public final class ConsumerHeartbeats {
             if (joined instanceof Assigned) {
               members.add(member);
             }
-            reply.accept(told(member, joined));
+            reply.accept(toResponse(member, joined));
           });
     } else {
       GroupMember member =
@@ -114,7 +114,7 @@ public final class ConsumerHeartbeats {
       groups.ask(
           caller,
           isWhole ? member.askAgain() : member.heartbeat(),
-          heard -> reply.accept(told(member, heard)));
+          groupResponse -> reply.accept(toResponse(member, groupResponse)));
     }
   }
 
@@ -150,7 +150,8 @@ public final class ConsumerHeartbeats {
     return owned;
   }
 
-  private static ConsumerGroupHeartbeatResponseData told(GroupMember member, GroupResponse answer) {
+  private static ConsumerGroupHeartbeatResponseData toResponse(
+      GroupMember member, GroupResponse answer) {
     if (!(answer instanceof Assigned assigned)) {
       String message = answer instanceof GroupResponse.Failed failure ? failure.message() : null;
       return failed(Errors.forCode(KafkaErrors.codeOf(answer.error())), message);

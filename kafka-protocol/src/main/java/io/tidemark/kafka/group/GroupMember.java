@@ -47,7 +47,7 @@ final class GroupMember {
   /** The partitions that the consumer reads, or is about to read. */
   private List<AssignedPartition> assigned = List.of();
 
-  private long heardAt;
+  private long lastReceivedAt;
 
   GroupMember(
       String groupId,
@@ -112,13 +112,13 @@ final class GroupMember {
   }
 
   /** Returns the group's generation, as the consumer will hear it. */
-  synchronized int tellGeneration() {
-    return tellGeneration(generation);
+  synchronized int reportGeneration() {
+    return reportGeneration(generation);
   }
 
-  synchronized int tellGeneration(int told) {
-    consumersGeneration = told;
-    return told;
+  synchronized int reportGeneration(int reported) {
+    consumersGeneration = reported;
+    return reported;
   }
 
   /**
@@ -127,7 +127,7 @@ final class GroupMember {
    *
    * @return whether there is another assignment
    */
-  synchronized boolean hear(Assigned answer) {
+  synchronized boolean applyAssignment(Assigned answer) {
     generation = answer.generation();
     return answer.partitions() != null;
   }
@@ -152,12 +152,12 @@ final class GroupMember {
     return itsGeneration == consumersGeneration;
   }
 
-  synchronized void heard(long now) {
-    heardAt = now;
+  synchronized void recordHeartbeat(long now) {
+    lastReceivedAt = now;
   }
 
   /** True when its session at the coordinator has expired. */
   synchronized boolean isSilent(long now) {
-    return now - heardAt > 2_000_000L * sessionTimeoutMs;
+    return now - lastReceivedAt > 2_000_000L * sessionTimeoutMs;
   }
 }

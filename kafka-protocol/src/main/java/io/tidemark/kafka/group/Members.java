@@ -31,7 +31,7 @@ public final class Members {
 
   void add(GroupMember member) {
     long now = System.nanoTime();
-    member.heard(now);
+    member.recordHeartbeat(now);
     // Their sessions at the coordinator have expired, too.
     members.values().removeIf(each -> each.isSilent(now));
     members.put(new Key(member.groupId, member.id), member);
@@ -70,7 +70,7 @@ public final class Members {
     if (member == null || !member.consumersId.equals(memberId) || !member.isOf(generation)) {
       return null;
     }
-    member.heard(System.nanoTime());
+    member.recordHeartbeat(System.nanoTime());
     return member;
   }
 

@@ -107,7 +107,7 @@ public final class MembershipRequests {
             groups.ask(
                 caller,
                 member.heartbeat(),
-                gaveUp -> joined(member, protocol.name(), gaveUp, reply));
+                afterRevocation -> joined(member, protocol.name(), afterRevocation, reply));
           } else {
             reply.accept(failedToJoin(Errors.forCode(KafkaErrors.codeOf(joined.error()))));
           }
@@ -143,7 +143,7 @@ public final class MembershipRequests {
       return;
     }
     member.take(assigned);
-    int generation = member.tellGeneration();
+    int generation = member.reportGeneration();
     members.add(member);
     reply.accept(
         new JoinGroupResponseData()
@@ -228,7 +228,8 @@ public final class MembershipRequests {
         member.heartbeat(),
         response -> {
           if (response instanceof Assigned assigned) {
-            reply.accept(member.hear(assigned) ? Errors.REBALANCE_IN_PROGRESS : Errors.NONE);
+            reply.accept(
+                member.applyAssignment(assigned) ? Errors.REBALANCE_IN_PROGRESS : Errors.NONE);
           } else {
             reply.accept(Errors.forCode(KafkaErrors.codeOf(response.error())));
           }

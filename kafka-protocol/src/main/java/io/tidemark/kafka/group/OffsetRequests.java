@@ -132,9 +132,9 @@ public final class OffsetRequests {
           groups.ask(
               caller,
               member.heartbeat(),
-              heard -> {
-                if (heard instanceof Assigned assigned) {
-                  member.hear(assigned);
+              groupResponse -> {
+                if (groupResponse instanceof Assigned assigned) {
+                  member.applyAssignment(assigned);
                 }
                 groups.ask(
                     caller,

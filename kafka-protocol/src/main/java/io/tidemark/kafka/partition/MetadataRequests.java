@@ -14,7 +14,7 @@ import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.security.Caller;
-import io.tidemark.security.RareLog;
+import io.tidemark.security.RateLimitedLogger;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
 /** Which brokers and topics there are, and who leads which partition. */
 public final class MetadataRequests {
 
-  private final RareLog faults = new RareLog(LoggerFactory.getLogger(MetadataRequests.class));
+  private final RateLimitedLogger faults =
+      new RateLimitedLogger(LoggerFactory.getLogger(MetadataRequests.class));
   private final int brokerId;
   private final BrokerApi broker;
   private final boolean createsTopics;

@@ -84,7 +84,7 @@ public final class ProduceRequests {
                           .forEach(each -> errors.add(Errors.forCode(each.errorCode()))));
           errors.remove(Errors.NONE);
           if (errors.isEmpty()) {
-            exchange.answerNothing();
+            exchange.completeWithoutResponse();
           } else {
             LOG.info("Records of a Kafka client with acks=0 were not written: {}", errors);
             exchange.closeConnection();

@@ -94,13 +94,13 @@ public final class TransactionListings {
 
   public void list(
       ListTransactionsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
-    Predicate<Description> wanted;
+    Predicate<Description> predicate;
     try {
       Predicate<Description> visible =
           it ->
               broker.allows(
                   caller, Access.transactionalId(Operation.DESCRIBE, it.transactionalId()));
-      wanted = visible.and(filterOf(request.data()));
+      predicate = visible.and(filterOf(request.data()));
     } catch (InvalidRegularExpression e) {
       answer.accept(request.getErrorResponse(e));
       return;
@@ -124,7 +124,7 @@ public final class TransactionListings {
                   .execute(
                       () -> {
                         synchronized (response) {
-                          put(found, wanted, response);
+                          put(found, predicate, response);
                         }
                         answers.answered();
                       }));
@@ -133,11 +133,11 @@ public final class TransactionListings {
 
   private static void put(
       TransactionResponse found,
-      Predicate<Description> wanted,
+      Predicate<Description> predicate,
       ListTransactionsResponseData response) {
     if (found instanceof Described described) {
       described.transactions().stream()
-          .filter(wanted)
+          .filter(predicate)
           .map(
               it ->
                   new ListTransactionsResponseData.TransactionState()

@@ -55,22 +55,23 @@ class GroupMemberTest {
     GroupMember member = member();
     member.take(assigned(5, ONE, TWO));
 
-    assertTrue(member.hear(assigned(6, ONE)));
+    assertTrue(member.applyAssignment(assigned(6, ONE)));
 
     assertEquals(Set.of(ONE, TWO), Set.copyOf(member.heartbeat().held()));
     assertEquals(5, member.heartbeat().version());
-    assertTrue(member.hear(assigned(6, ONE)), "it is told again until it joins");
+    assertTrue(member.applyAssignment(assigned(6, ONE)), "it is told again until it joins");
   }
 
   @Test
   void another_generation_alone_does_not_concern_the_consumer() {
     GroupMember member = member();
     member.take(assigned(5, ONE));
-    int told = member.tellGeneration();
+    int reported = member.reportGeneration();
 
-    assertFalse(member.hear(new Assigned(ErrorCode.ILLEGAL_GENERATION, 4, 5, null, true)));
+    assertFalse(
+        member.applyAssignment(new Assigned(ErrorCode.ILLEGAL_GENERATION, 4, 5, null, true)));
 
-    assertTrue(member.isOf(told));
+    assertTrue(member.isOf(reported));
     assertEquals(4, member.heartbeat().generation());
     assertEquals(4, member.commit(List.of(), 1).generation());
   }

@@ -67,8 +67,9 @@ public final class DashboardRoutes {
 
   private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
     String method = request.method().value();
-    Visit visit = new Visit(Tidemark.get(system), caller, request.getUri().query().toMap());
-    return CompletableFuture.completedFuture(visit)
+    ApiRequest apiRequest =
+        new ApiRequest(Tidemark.get(system), caller, request.getUri().query().toMap());
+    return CompletableFuture.completedFuture(apiRequest)
         .thenCompose(
             it -> {
               it.require(Access.cluster(Operation.DESCRIBE));
@@ -90,14 +91,14 @@ public final class DashboardRoutes {
             });
   }
 
-  private CompletionStage<?> read(String name, Visit visit) {
+  private CompletionStage<?> read(String name, ApiRequest apiRequest) {
     return switch (name) {
       case "status" -> now().thenApply(ClusterWatch.Snapshot::status);
-      case "topics" -> now().thenApply(it -> Tables.topics(visit, it));
-      case "partitions" -> now().thenApply(it -> Tables.partitions(visit, it));
-      case "groups" -> now().thenApply(it -> Tables.groups(visit, it));
-      case "group" -> now().thenApply(it -> Tables.group(visit, it));
-      case "records" -> RecordSearch.run(visit, system);
+      case "topics" -> now().thenApply(it -> Tables.topics(apiRequest, it));
+      case "partitions" -> now().thenApply(it -> Tables.partitions(apiRequest, it));
+      case "groups" -> now().thenApply(it -> Tables.groups(apiRequest, it));
+      case "group" -> now().thenApply(it -> Tables.group(apiRequest, it));
+      case "records" -> RecordSearch.run(apiRequest, system);
       case "log-levels" ->
           CompletableFuture.completedFuture(
               Map.of("readOnly", readOnly, "levels", LogLevels.all()));
@@ -105,18 +106,18 @@ public final class DashboardRoutes {
     };
   }
 
-  private CompletionStage<?> change(String call, Visit visit) {
+  private CompletionStage<?> change(String call, ApiRequest apiRequest) {
     if (readOnly) {
       throw new Refusal(
           StatusCodes.FORBIDDEN,
           "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
     }
     return switch (call) {
-      case "PUT log-levels" -> CompletableFuture.completedFuture(LogLevels.set(visit));
-      case "PUT voters" -> Repairs.control(visit, ControllerRequest.AddVoter::new);
-      case "DELETE voters" -> Repairs.control(visit, ControllerRequest.RemoveVoter::new);
-      case "DELETE nodes" -> Repairs.control(visit, ControllerRequest.UnregisterBroker::new);
-      case "DELETE records" -> Repairs.deleteRecords(visit);
+      case "PUT log-levels" -> CompletableFuture.completedFuture(LogLevels.set(apiRequest));
+      case "PUT voters" -> Repairs.control(apiRequest, ControllerRequest.AddVoter::new);
+      case "DELETE voters" -> Repairs.control(apiRequest, ControllerRequest.RemoveVoter::new);
+      case "DELETE nodes" -> Repairs.control(apiRequest, ControllerRequest.UnregisterBroker::new);
+      case "DELETE records" -> Repairs.deleteRecords(apiRequest);
       default -> throw unknown(call);
     };
   }

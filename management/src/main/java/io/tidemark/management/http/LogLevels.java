@@ -23,13 +23,13 @@ final class LogLevels {
     return Logback.all();
   }
 
-  static Map<String, String> set(Visit visit) {
-    visit.require(Access.cluster(Operation.ALTER));
+  static Map<String, String> set(ApiRequest apiRequest) {
+    apiRequest.require(Access.cluster(Operation.ALTER));
     requireLogback();
-    if (!LEVELS.contains(visit.text("level"))) {
-      throw visit.wrong("level", String.join(", ", LEVELS));
+    if (!LEVELS.contains(apiRequest.text("level"))) {
+      throw apiRequest.wrong("level", String.join(", ", LEVELS));
     }
-    Logback.set(visit);
+    Logback.set(apiRequest);
     return all();
   }
 
@@ -55,13 +55,13 @@ final class LogLevels {
     }
 
     /** Creates no loggers, because Logback never forgets one. */
-    static void set(Visit visit) {
-      var logger = CONTEXT.exists(visit.text("logger"));
-      Level level = Level.toLevel(visit.text("level"), null);
+    static void set(ApiRequest apiRequest) {
+      var logger = CONTEXT.exists(apiRequest.text("logger"));
+      Level level = Level.toLevel(apiRequest.text("level"), null);
       if (logger == null) {
-        throw visit.wrong("logger", "an existing logger, such as io.tidemark or ROOT");
+        throw apiRequest.wrong("logger", "an existing logger, such as io.tidemark or ROOT");
       } else if (level == null && logger.getName().equals("ROOT")) {
-        throw visit.wrong("level", "any other, because ROOT has no parent");
+        throw apiRequest.wrong("level", "any other, because ROOT has no parent");
       }
       logger.setLevel(level);
     }

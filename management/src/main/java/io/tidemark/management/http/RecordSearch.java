@@ -48,13 +48,13 @@ final class RecordSearch {
 
   private RecordSearch() {}
 
-  static CompletionStage<Found> run(Visit visit, ActorSystem<?> system) {
-    TopicPartition at = visit.partition(Operation.READ);
+  static CompletionStage<Found> run(ApiRequest apiRequest, ActorSystem<?> system) {
+    TopicPartition at = apiRequest.partition(Operation.READ);
     if (!SEARCHES.tryAcquire()) {
       throw new Refusal(
           StatusCodes.TOO_MANY_REQUESTS, "Too many searches run on this node; try again");
     }
-    return visit
+    return apiRequest
         .node()
         .client()
         .reader(at.topic(), at.partition(), IsolationLevel.READ_COMMITTED)
@@ -64,39 +64,41 @@ final class RecordSearch {
                     .latest()
                     .thenCompose(
                         end ->
-                            start(visit, reader, end)
-                                .thenCompose(from -> scan(visit, reader, from, end, system)))
+                            start(apiRequest, reader, end)
+                                .thenCompose(from -> scan(apiRequest, reader, from, end, system)))
                     .whenComplete((found, failure) -> reader.close()))
         .whenComplete((found, failure) -> SEARCHES.release());
   }
 
-  private static CompletionStage<Long> start(Visit visit, PartitionReader reader, long end) {
-    if (visit.has("offset")) {
-      long offset = visit.number("offset", Long.MAX_VALUE);
+  private static CompletionStage<Long> start(
+      ApiRequest apiRequest, PartitionReader reader, long end) {
+    if (apiRequest.has("offset")) {
+      long offset = apiRequest.number("offset", Long.MAX_VALUE);
       return reader.earliest().thenApply(first -> Math.max(first, offset));
-    } else if (visit.has("time")) {
-      return reader.firstSince(timeOf(visit)).thenApply(it -> it.orElse(end));
+    } else if (apiRequest.has("time")) {
+      return reader.firstSince(timeOf(apiRequest)).thenApply(it -> it.orElse(end));
     }
     return reader
         .earliest()
-        .thenApply(first -> visit.has("key") ? first : Math.max(first, end - MAX_RECORDS));
+        .thenApply(first -> apiRequest.has("key") ? first : Math.max(first, end - MAX_RECORDS));
   }
 
-  private static Instant timeOf(Visit visit) {
+  private static Instant timeOf(ApiRequest apiRequest) {
     try {
-      return Instant.parse(visit.text("time"));
+      return Instant.parse(apiRequest.text("time"));
     } catch (DateTimeException e) {
-      throw visit.wrong("time", "a time such as 2025-01-31T12:00:00Z");
+      throw apiRequest.wrong("time", "a time such as 2025-01-31T12:00:00Z");
     }
   }
 
   private static CompletionStage<Found> scan(
-      Visit visit, PartitionReader reader, long from, long end, ActorSystem<?> system) {
-    int partitions = visit.node().broker().image().partitionsOf(visit.text("topic")).size();
+      ApiRequest apiRequest, PartitionReader reader, long from, long end, ActorSystem<?> system) {
+    int partitions =
+        apiRequest.node().broker().image().partitionsOf(apiRequest.text("topic")).size();
     if (from >= end) {
       return CompletableFuture.completedFuture(new Found(List.of(), end, end, partitions));
     }
-    ByteBuffer key = visit.has("key") ? UTF_8.encode(visit.text("key")) : null;
+    ByteBuffer key = apiRequest.has("key") ? UTF_8.encode(apiRequest.text("key")) : null;
     AtomicLong next = new AtomicLong(from);
     return reader
         .source(from, end)

@@ -16,11 +16,11 @@ final class Repairs {
 
   /** Sends a request about the node that the parameter {@code node} names. */
   static CompletionStage<Map<String, Boolean>> control(
-      Visit visit, IntFunction<ControllerRequest> about) {
-    ControllerRequest request = about.apply((int) visit.number("node", Integer.MAX_VALUE));
-    visit.require(request.access());
+      ApiRequest apiRequest, IntFunction<ControllerRequest> about) {
+    ControllerRequest request = about.apply((int) apiRequest.number("node", Integer.MAX_VALUE));
+    apiRequest.require(request.access());
     CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
-    visit.node().broker().control(visit.caller(), request, answer::complete);
+    apiRequest.node().broker().control(apiRequest.caller(), request, answer::complete);
     return answer.thenApply(
         response -> {
           if (response instanceof ControllerResponse.Failed failed) {
@@ -30,13 +30,13 @@ final class Repairs {
         });
   }
 
-  static CompletionStage<Map<String, Long>> deleteRecords(Visit visit) {
-    TopicPartition at = visit.partition(Operation.DELETE);
-    return visit
+  static CompletionStage<Map<String, Long>> deleteRecords(ApiRequest apiRequest) {
+    TopicPartition at = apiRequest.partition(Operation.DELETE);
+    return apiRequest
         .node()
         .client()
         .admin()
-        .deleteRecords(at.topic(), at.partition(), visit.number("before", Long.MAX_VALUE))
+        .deleteRecords(at.topic(), at.partition(), apiRequest.number("before", Long.MAX_VALUE))
         .thenApply(start -> Map.of("startOffset", start));
   }
 }

@@ -20,42 +20,42 @@ final class Tables {
 
   private Tables() {}
 
-  static Page<String> topics(Visit visit, Snapshot now) {
+  static Page<String> topics(ApiRequest apiRequest, Snapshot now) {
     return page(
-        visit,
+        apiRequest,
         now.view().image().topicsByName().keySet().stream()
-            .filter(it -> showsTopic(visit, it))
+            .filter(it -> showsTopic(apiRequest, it))
             .toList(),
         it -> it);
   }
 
-  static Page<PartitionRow> partitions(Visit visit, Snapshot now) {
+  static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot now) {
     return page(
-        visit,
-        PartitionRow.worstFirst(now.view().image(), it -> showsTopic(visit, it)),
+        apiRequest,
+        PartitionRow.worstFirst(now.view().image(), it -> showsTopic(apiRequest, it)),
         it -> PartitionRow.of(now.view(), it));
   }
 
   /** The groups that have stood still longest come first. */
-  static Page<GroupRow> groups(Visit visit, Snapshot now) {
+  static Page<GroupRow> groups(ApiRequest apiRequest, Snapshot now) {
     List<GroupLag> shown =
         now.groups().stream()
             .filter(
                 it ->
-                    it.id().contains(visit.text("filter"))
-                        && visit.may(Access.group(Operation.DESCRIBE, it.id())))
+                    it.id().contains(apiRequest.text("filter"))
+                        && apiRequest.may(Access.group(Operation.DESCRIBE, it.id())))
             .sorted(Comparator.comparingLong(it -> -it.stalledMs()))
             .toList();
     return page(
-        visit,
+        apiRequest,
         shown,
         it ->
             new GroupRow(it.id(), it.coordinator(), it.members().size(), it.lag(), it.stalledMs()));
   }
 
-  static Page<GroupLag.Position> group(Visit visit, Snapshot now) {
-    String id = visit.text("id");
-    visit.require(Access.group(Operation.DESCRIBE, id));
+  static Page<GroupLag.Position> group(ApiRequest apiRequest, Snapshot now) {
+    String id = apiRequest.text("id");
+    apiRequest.require(Access.group(Operation.DESCRIBE, id));
     GroupLag group =
         now.groups().stream()
             .filter(it -> it.id().equals(id))
@@ -67,18 +67,18 @@ final class Tables {
                         "Group '%s' does not exist, or its coordinator does not answer"
                             .formatted(id)));
     return page(
-        visit,
-        group.partitions().stream().filter(it -> showsTopic(visit, it.topic())).toList(),
+        apiRequest,
+        group.partitions().stream().filter(it -> showsTopic(apiRequest, it.topic())).toList(),
         it -> it);
   }
 
-  private static boolean showsTopic(Visit visit, String topic) {
-    return topic.contains(visit.text("filter"))
-        && visit.may(Access.topic(Operation.DESCRIBE, topic));
+  private static boolean showsTopic(ApiRequest apiRequest, String topic) {
+    return topic.contains(apiRequest.text("filter"))
+        && apiRequest.may(Access.topic(Operation.DESCRIBE, topic));
   }
 
-  private static <A, T> Page<T> page(Visit visit, List<A> all, Function<A, T> row) {
-    int from = visit.has("from") ? (int) visit.number("from", Integer.MAX_VALUE) : 0;
+  private static <A, T> Page<T> page(ApiRequest apiRequest, List<A> all, Function<A, T> row) {
+    int from = apiRequest.has("from") ? (int) apiRequest.number("from", Integer.MAX_VALUE) : 0;
     return new Page<>(
         all.size(), from, PAGE_ROWS, all.stream().skip(from).limit(PAGE_ROWS).map(row).toList());
   }

@@ -25,13 +25,13 @@ final class Diagnosis {
       found.add(
           Kind.PARTITIONS_OFFLINE.of(
               "Reads and writes fail in %s without a leader.",
-              Words.count(counts.offline(), "partition")));
+              NumberText.count(counts.offline(), "partition")));
     }
     if (counts.underMinIsr() > counts.offline()) {
       found.add(
           Kind.UNDER_MIN_ISR.of(
               "Writes with acks = all fail in %s with too few replicas in sync.",
-              Words.count(counts.underMinIsr() - counts.offline(), "partition")));
+              NumberText.count(counts.underMinIsr() - counts.offline(), "partition")));
     }
     stalled.stream()
         .sorted(
@@ -68,8 +68,8 @@ final class Diagnosis {
   }
 
   private static Problem problemOf(GroupLag group) {
-    String lag = Words.count(group.lag(), "record");
-    String time = Words.duration(group.stalledMs());
+    String lag = NumberText.count(group.lag(), "record");
+    String time = NumberText.duration(group.stalledMs());
     if (group.members().isEmpty()) {
       return Kind.GROUP_EMPTY.of(
           "Group '%s' has no members, and has not moved for %s. Its lag is %s.",
@@ -84,7 +84,7 @@ final class Diagnosis {
         worst.partition(),
         worst.topic(),
         worst.committed() < 0 ? "where it has never committed" : "at offset " + worst.committed(),
-        Words.count(group.members().size(), "member"),
+        NumberText.count(group.members().size(), "member"),
         lag);
   }
 
@@ -113,7 +113,8 @@ final class Diagnosis {
 
   private static void addNodes(List<Integer> ids, String state, List<String> parts) {
     if (!ids.isEmpty()) {
-      parts.add(Words.capital(Words.nodes(ids)) + (ids.size() == 1 ? " is " : " are ") + state);
+      parts.add(
+          NumberText.capital(NumberText.nodes(ids)) + (ids.size() == 1 ? " is " : " are ") + state);
     }
   }
 
@@ -122,17 +123,17 @@ final class Diagnosis {
         Locale.ROOT,
         "%,d of %s %s",
         some,
-        Words.count(counts.partitions(), "partition"),
+        NumberText.count(counts.partitions(), "partition"),
         some == 1 ? singular : plural);
   }
 
   private static String inSync(ClusterHealth counts) {
-    String nodes = Words.count(counts.brokers() - counts.fenced(), "node");
+    String nodes = NumberText.count(counts.brokers() - counts.fenced(), "node");
     if (counts.partitions() == 0) {
       return "The cluster runs on " + nodes + " and has no topics yet";
     }
     return counts.partitions() == 1
         ? "The only partition is in sync on " + nodes
-        : "All " + Words.count(counts.partitions(), "partition") + " are in sync on " + nodes;
+        : "All " + NumberText.count(counts.partitions(), "partition") + " are in sync on " + nodes;
   }
 }

@@ -137,7 +137,7 @@ public final class History {
       Change first = entry.first();
       String name = first.partition() == null ? "" : view.image().nameOf(first.partition());
       String text =
-          first.kind().text.formatted(first.node(), Words.partitions(entry.count(), name));
+          first.kind().text.formatted(first.node(), NumberText.partitions(entry.count(), name));
       all.add(new Event(entry.timeMs(), first.kind().severity, text));
     }
     view.peers().values().stream()

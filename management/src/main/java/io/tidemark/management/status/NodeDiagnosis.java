@@ -105,7 +105,7 @@ final class NodeDiagnosis {
   }
 
   private String names(List<ReplicaStatus> replicas) {
-    return Words.partitions(replicas.size(), view.image().nameOf(replicas.get(0).partition()));
+    return NumberText.partitions(replicas.size(), view.image().nameOf(replicas.get(0).partition()));
   }
 
   private String space() {
@@ -132,7 +132,7 @@ final class NodeDiagnosis {
   }
 
   private void checkReplication() {
-    String age = Words.duration(report.uptimeMs());
+    String age = NumberText.duration(report.uptimeMs());
     if (!broker.eligible()) {
       found.add(Kind.NODE_FENCED.of("Node %d started %s ago, and is not in service.", id, age));
       return;
@@ -145,8 +145,8 @@ final class NodeDiagnosis {
           Kind.FOLLOWER_BEHIND.of(
               "Node %d is %sbehind the leader in %s. The node has been running for %s.",
               id,
-              lag == 0 ? "" : Words.count(lag, "record") + " ",
-              Words.partitions(behind.size(), view.image().nameOf(behind.get(0))),
+              lag == 0 ? "" : NumberText.count(lag, "record") + " ",
+              NumberText.partitions(behind.size(), view.image().nameOf(behind.get(0))),
               age));
     }
   }
@@ -183,7 +183,7 @@ final class NodeDiagnosis {
       found.add(
           Kind.CLOCK_SKEW.of(
               "The clock of node %d is %s %s the other nodes.",
-              id, Words.duration(Math.abs(ahead)), ahead > 0 ? "ahead of" : "behind"));
+              id, NumberText.duration(Math.abs(ahead)), ahead > 0 ? "ahead of" : "behind"));
     }
   }
 }

@@ -45,7 +45,7 @@ public final class ClusterWatch implements Extension {
 
   private final Tidemark node;
   private final UnreadRecords unread;
-  private final Shared<Snapshot> snapshot;
+  private final SingleFlight<Snapshot> snapshot;
   private final GroupProgress progress;
   private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
   private final History history = new History();
@@ -65,7 +65,7 @@ public final class ClusterWatch implements Extension {
     this.progress = new GroupProgress(stalledMs, unread::of);
     PeerReports peers = new PeerReports(system);
     node.observe(peers);
-    this.snapshot = new Shared<>(FRESH, () -> peers.refresh().thenApply(this::judge));
+    this.snapshot = new SingleFlight<>(FRESH, () -> peers.refresh().thenApply(this::judge));
     long process = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
     var changes =
         system.systemActorOf(

@@ -22,7 +22,7 @@ final class DiskProbe {
 
   private final Storage storage;
   private final String directory;
-  private final Shared<Disk> look;
+  private final SingleFlight<Disk> look;
   private volatile Disk last;
   private volatile long lookingSince;
   private Latencies windowStart;
@@ -35,7 +35,7 @@ final class DiskProbe {
     this.windowStart = storage.metrics().flush();
     this.last = unknown(null);
     this.look =
-        new Shared<>(
+        new SingleFlight<>(
             Duration.ofSeconds(1),
             () -> {
               lookingSince = System.nanoTime();

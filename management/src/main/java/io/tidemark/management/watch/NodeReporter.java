@@ -42,7 +42,7 @@ public final class NodeReporter implements Extension {
   private final ActorSystem<?> system;
   private final Tidemark node;
   private final DiskProbe disk;
-  private final Shared<NodeReport> report = new Shared<>(FRESH, this::make);
+  private final SingleFlight<NodeReport> report = new SingleFlight<>(FRESH, this::make);
   private final Map<Integer, List<ListedGroup>> lastGroups = new ConcurrentHashMap<>();
   private volatile List<Integer> silent = List.of();
 

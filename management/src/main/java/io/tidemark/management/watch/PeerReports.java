@@ -34,12 +34,12 @@ final class PeerReports implements Tidemark.NodeObserver {
 
   /** The requests to one incarnation of a node. */
   private final class Link {
-    private final Shared<Peer> request;
+    private final SingleFlight<Peer> request;
     private volatile Peer last = Peer.without(Contact.AWAITED);
 
     Link(String address) {
       request =
-          new Shared<>(
+          new SingleFlight<>(
               Duration.ZERO,
               () ->
                   ReportServer.fetch(system, address)

@@ -41,7 +41,7 @@ final class ReportServer extends AbstractActor {
 
   record Part(long report, int totalBytes, byte[] bytes, long clockMs) implements ControlMessage {}
 
-  private record Made(byte[] bytes) {}
+  private record ReportEncoded(byte[] bytes) {}
 
   /** Loaded at the first request, so that nodes start as fast as without it. */
   private static final class Codec {
@@ -67,20 +67,23 @@ final class ReportServer extends AbstractActor {
 
   @Override
   public Receive createReceive() {
-    return receiveBuilder().match(Read.class, this::onRead).match(Made.class, this::onMade).build();
+    return receiveBuilder()
+        .match(Read.class, this::onRead)
+        .match(ReportEncoded.class, this::onMade)
+        .build();
   }
 
   private void onRead(Read read) {
     if (read.from() == 0) {
       var self = getSelf();
-      var asker = getSender();
-      source.get().thenAccept(bytes -> self.tell(new Made(bytes), asker));
+      var requester = getSender();
+      source.get().thenAccept(bytes -> self.tell(new ReportEncoded(bytes), requester));
     } else {
       send(read.report(), read.from());
     }
   }
 
-  private void onMade(Made made) {
+  private void onMade(ReportEncoded made) {
     kept.put(++last, made.bytes());
     kept.remove(last - KEPT_REPORTS);
     send(last, 0);

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class UnreadRecords {
   private static final int MAX_WAITING = 1_000;
   private static final int PARALLELISM = 2;
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Tidemark node;
   private final Map<Range, Content> known = new ConcurrentHashMap<>();
@@ -31,7 +31,7 @@ final class UnreadRecords {
     this.node = node;
     this.waiting =
         Source.<Range>queue(MAX_WAITING)
-            .mapAsyncUnordered(PARALLELISM, this::lookInto)
+            .mapAsyncUnordered(PARALLELISM, this::scanRange)
             .to(Sink.ignore())
             .run(node.system());
   }
@@ -52,7 +52,7 @@ final class UnreadRecords {
   }
 
   /** A range that cannot be read stops its consumers, too. */
-  private CompletionStage<Range> lookInto(Range range) {
+  private CompletionStage<Range> scanRange(Range range) {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
         .thenCompose(
@@ -72,8 +72,7 @@ final class UnreadRecords {
             (first, end) ->
                 reader.source(Math.max(first, range.from()), Math.min(end, range.until())))
         .thenCompose(
-            records ->
-                records.completionTimeout(PATIENCE).runWith(Sink.headOption(), node.system()))
+            records -> records.completionTimeout(TIMEOUT).runWith(Sink.headOption(), node.system()))
         .thenApply(Optional::isEmpty);
   }
 }

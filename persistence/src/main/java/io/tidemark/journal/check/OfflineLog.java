@@ -213,7 +213,7 @@ final class OfflineLog {
   private void follow(Segment segment) throws IOException {
     EntryCursor cursor = new EntryCursor(segment, SegmentHeader.SIZE, segment.allocated());
     long previous = highest;
-    long told = 0;
+    long reportedPosition = 0;
     while (cursor.advance()
         && cursor.previousSequenceNr() == previous
         && cursor.sequenceNr() > previous) {
@@ -225,13 +225,13 @@ final class OfflineLog {
         goodEnd = cursor.position();
         visitPending();
       }
-      progress.accept(cursor.position() - told);
-      told = cursor.position();
+      progress.accept(cursor.position() - reportedPosition);
+      reportedPosition = cursor.position();
     }
     badSequenceNr = previous + 1;
-    badAt = told == 0 ? SegmentHeader.SIZE : told;
+    badAt = reportedPosition == 0 ? SegmentHeader.SIZE : reportedPosition;
     pending.clear();
-    progress.accept(segment.allocated() - told);
+    progress.accept(segment.allocated() - reportedPosition);
   }
 
   private void visitPending() throws IOException {

@@ -2,9 +2,9 @@ package io.tidemark.journal.commit;
 
 import io.tidemark.journal.commit.JournalWriter.Task;
 import io.tidemark.journal.files.DiskStep;
-import io.tidemark.journal.log.Placed;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.SegmentLogs;
+import io.tidemark.journal.log.UnflushedWrite;
 import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.WriteBuffers;
@@ -81,7 +81,7 @@ public final class GroupCommit {
 
   /** The group's writes to one log. */
   private static final class Written {
-    final List<Placed> placed = new ArrayList<>();
+    final List<UnflushedWrite> placed = new ArrayList<>();
     int entries;
     long bytes;
     long lastSequenceNr;
@@ -174,7 +174,7 @@ public final class GroupCommit {
     try {
       for (AtomicEntries entries : task.entries()) {
         SegmentLog log = logs.log(entries.persistenceId());
-        Placed placed =
+        UnflushedWrite placed =
             log.append(entries, policy == FlushPolicy.EACH_COMMIT || entries.size() <= SMALL);
         Written written = group.computeIfAbsent(log, it -> new Written());
         written.lastSequenceNr = entries.lastSequenceNr();
@@ -210,7 +210,7 @@ public final class GroupCommit {
   }
 
   private boolean writeAhead(Map<SegmentLog, Written> group, List<SegmentLog> together) {
-    List<Placed> all = new ArrayList<>();
+    List<UnflushedWrite> all = new ArrayList<>();
     together.forEach(log -> all.addAll(group.get(log).placed));
     return ahead.write(all);
   }

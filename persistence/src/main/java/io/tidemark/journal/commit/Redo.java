@@ -83,21 +83,21 @@ public final class Redo implements WriteAheadReader.Visitor {
    */
   static void one(Path folder, List<Path> ahead, OpenFiles files) throws IOException {
     Redo redo = new Redo(folder.getParent(), files);
-    String wanted = folder.getFileName().toString();
+    String folderName = folder.getFileName().toString();
     for (Path file : ahead) {
       WriteAheadReader.read(
           file,
           new WriteAheadReader.Visitor() {
             @Override
             public void on(Entry entry) throws IOException {
-              if (entry.folder().equals(wanted)) {
+              if (entry.folder().equals(folderName)) {
                 redo.on(entry);
               }
             }
 
             @Override
             public void damaged(Path of, long position, Entry entry) {
-              if (entry != null && entry.folder().equals(wanted)) {
+              if (entry != null && entry.folder().equals(folderName)) {
                 redo.damaged(of, position, entry);
               }
             }

@@ -4,8 +4,8 @@ import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LostWrites;
-import io.tidemark.journal.log.Placed;
 import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.journal.log.UnflushedWrite;
 import io.tidemark.journal.segment.EntryEncoder;
 import io.tidemark.journal.segment.EntryFormat;
 import io.tidemark.journal.segment.Segment;
@@ -90,7 +90,7 @@ public final class WriteAhead implements LostWrites {
    *
    * @return false if that is not possible now; the caller then flushes each log separately
    */
-  public boolean write(List<Placed> group) {
+  public boolean write(List<UnflushedWrite> group) {
     if (group.isEmpty()) {
       return true;
     }
@@ -115,10 +115,10 @@ public final class WriteAhead implements LostWrites {
     }
   }
 
-  private ByteBuffer encode(List<Placed> group) {
+  private ByteBuffer encode(List<UnflushedWrite> group) {
     EntryEncoder encoder = new EntryEncoder(buffers, 64 << 10);
     long number = last;
-    for (Placed placed : group) {
+    for (UnflushedWrite placed : group) {
       String segment = placed.segment().place;
       ByteBuffer data = placed.bytes();
       encoder.add(

@@ -88,7 +88,7 @@ public final class DiskSpace {
     }
     long left = free + held - reserved;
     inReserve = left <= 0;
-    tell(left < least ? describe(left) : null);
+    report(left < least ? describe(left) : null);
   }
 
   private long held() throws IOException {
@@ -137,7 +137,7 @@ public final class DiskSpace {
         .formatted(Math.max(0, left) / MIB, total / MIB, directory, least / MIB);
   }
 
-  private void tell(String next) {
+  private void report(String next) {
     String before = refusal;
     refusal = next;
     if (before == null && next != null) {

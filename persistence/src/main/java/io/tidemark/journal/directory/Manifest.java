@@ -98,9 +98,9 @@ public final class Manifest {
    * Removes these lines, which {@link #open} returned and which have been reported. Lines that were
    * added since then stay.
    */
-  static synchronized void forget(Path journal, List<String> told) throws IOException {
+  static synchronized void forget(Path journal, List<String> reported) throws IOException {
     List<String> lines = new ArrayList<>(read(journal.resolve(FILE)).lines().toList());
-    told.forEach(lines::remove);
+    reported.forEach(lines::remove);
     write(journal.resolve(FILE), lines(lines));
   }
 

@@ -37,7 +37,7 @@ public final class StorageDirectory implements AutoCloseable {
   public static final String JOURNAL = "journal";
   public static final String SNAPSHOTS = "snapshots";
   public static final String AHEAD = "ahead";
-  static final String ASIDE = "aside";
+  static final String QUARANTINE = "aside";
   public static final String CLEAN_MARKER = "clean-shutdown";
   private static final Path KERNEL_BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
@@ -99,7 +99,7 @@ public final class StorageDirectory implements AutoCloseable {
       DirectoryLock lock, DirectoryIdentity identity, String bootId) throws IOException {
     Path path = lock.directory();
     String last = lock.read();
-    Start end = howItEnded(path, bootId, last);
+    Start end = lastShutdownKind(path, bootId, last);
     LastUse use = nextUse(end, bootId, last);
     lock.write(use.encode());
     Files.deleteIfExists(path.resolve(CLEAN_MARKER));
@@ -131,7 +131,8 @@ public final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  private static Start howItEnded(Path path, String bootId, String lockFile) throws IOException {
+  private static Start lastShutdownKind(Path path, String bootId, String lockFile)
+      throws IOException {
     if (DurableFiles.exists(path.resolve(CLEAN_MARKER))) {
       return Start.CLEAN_SHUTDOWN;
     }
@@ -267,8 +268,8 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /** The folder of damaged logs, which stay there until other replicas have restored them. */
-  public Path aside() {
-    return path.resolve(ASIDE);
+  public Path quarantine() {
+    return path.resolve(QUARANTINE);
   }
 
   public Path snapshots() {

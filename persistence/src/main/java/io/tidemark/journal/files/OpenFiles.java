@@ -63,7 +63,7 @@ public final class OpenFiles implements AutoCloseable {
   }
 
   /** Blocks all further file access: every later call fails with this cause. */
-  public void giveUp(IOException cause) {
+  public void markUnusable(IOException cause) {
     unusable = cause;
   }
 
@@ -99,7 +99,7 @@ public final class OpenFiles implements AutoCloseable {
         throw e;
       }
       T result = action.run();
-      keepNoMoreThan(half);
+      trimTo(half);
       return result;
     }
   }
@@ -108,7 +108,7 @@ public final class OpenFiles implements AutoCloseable {
    * Closing handles has helped, so the process may open fewer files than expected. Keeps the pool
    * smaller for a while.
    */
-  private synchronized void keepNoMoreThan(int handles) {
+  private synchronized void trimTo(int handles) {
     limit = Math.min(limit, handles);
     raiseAtNanos = System.nanoTime() + SHORT_NANOS;
   }

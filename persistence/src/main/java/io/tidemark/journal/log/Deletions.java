@@ -59,7 +59,7 @@ public final class Deletions {
             } catch (DamagedLogException | RuntimeException | Error e) {
               done.completeExceptionally(e);
             } catch (IOException e) {
-              tell(e);
+              logFailure(e);
               run(RETRY_NANOS, done, step);
             }
           },
@@ -72,7 +72,7 @@ public final class Deletions {
   }
 
   /** Logs only the first failure until a deletion succeeds. */
-  private void tell(IOException failure) {
+  private void logFailure(IOException failure) {
     if (!failing) {
       LOG.warn(
           "Cannot delete entries, so their disk space stays in use; retrying every second: {}",

@@ -31,7 +31,7 @@ final class LogEnd {
   }
 
   /** The writer has learned the log's end from recovery, and can write again. */
-  void writerKnows() {
+  void writerRecovered() {
     expected = highest + 1;
   }
 

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 final class LogFiles {
   private final String persistenceId;
   private final Path folder;
-  private final SegmentLogs home;
+  private final SegmentLogs segmentLogs;
   private final LogRepair repair;
 
   /** Null until the files are open. */
@@ -18,11 +18,11 @@ final class LogFiles {
 
   private long cutBytes;
 
-  LogFiles(String persistenceId, Path folder, SegmentLogs home) {
+  LogFiles(String persistenceId, Path folder, SegmentLogs segmentLogs) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.home = home;
-    this.repair = new LogRepair(persistenceId, folder, home);
+    this.segmentLogs = segmentLogs;
+    this.repair = new LogRepair(persistenceId, folder, segmentLogs);
   }
 
   /** Null until the files are open. */
@@ -39,8 +39,8 @@ final class LogFiles {
   void open(LogEnd end, Checkpoints checkpoints) throws IOException {
     long began = System.nanoTime();
     LogRecovery.Recovered recovered =
-        segments == null ? repair.open() : repair.openAgain(end.known(), end.settled());
-    home.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
+        segments == null ? repair.open() : repair.reopen(end.known(), end.settled());
+    segmentLogs.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
     cutBytes += recovered.cut();
     checkpoints.opened(recovered.marks());
     end.found(recovered.highest());
@@ -49,7 +49,7 @@ final class LogFiles {
     if (segments == null) {
       end.acknowledgeOnly(recovered.highest());
     }
-    forget(new SegmentChain(persistenceId, folder, home, recovered.segments()));
+    forget(new SegmentChain(persistenceId, folder, segmentLogs, recovered.segments()));
     end.acknowledgeOnly(recovered.highest());
   }
 
@@ -60,7 +60,7 @@ final class LogFiles {
 
   private void forget(SegmentChain next) {
     if (segments != null) {
-      home.metrics().segments(-segments.all().size());
+      segmentLogs.metrics().segments(-segments.all().size());
     }
     segments = next;
   }

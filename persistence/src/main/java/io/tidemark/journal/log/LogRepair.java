@@ -17,15 +17,15 @@ final class LogRepair {
 
   private final String persistenceId;
   private final Path folder;
-  private final SegmentLogs home;
+  private final SegmentLogs segmentLogs;
 
   /** The last reported damage, so that repeated attempts do not log it again. */
   private String reported = "";
 
-  LogRepair(String persistenceId, Path folder, SegmentLogs home) {
+  LogRepair(String persistenceId, Path folder, SegmentLogs segmentLogs) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.home = home;
+    this.segmentLogs = segmentLogs;
   }
 
   /** Opens the log for the first time in this process. */
@@ -44,13 +44,13 @@ final class LogRepair {
    * @param known the last entry that must be in the log
    * @param settled the last entry that was flushed in its segment
    */
-  LogRecovery.Recovered openAgain(long known, long settled) throws IOException {
+  LogRecovery.Recovered reopen(long known, long settled) throws IOException {
     try {
       if (DurableFiles.exists(folder)) {
         // The folder may have been created for a write that failed before the flush.
         DurableFiles.forceEntryOf(folder);
       }
-      home.replayLost(folder);
+      segmentLogs.replayLost(folder);
       LogRecovery.Recovered recovered = recover(known, settled);
       Manifest.trust(folder);
       return recovered;
@@ -63,7 +63,7 @@ final class LogRepair {
   }
 
   private LogRecovery.Recovered recover(long known, long settled) throws IOException {
-    OpenFiles files = home.files();
+    OpenFiles files = segmentLogs.files();
     return files.opening(() -> LogRecovery.recover(persistenceId, folder, files, known, settled));
   }
 

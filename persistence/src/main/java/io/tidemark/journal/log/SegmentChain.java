@@ -28,11 +28,11 @@ final class SegmentChain {
 
   private final String persistenceId;
   private final Path folder;
-  private final SegmentLogs home;
+  private final SegmentLogs segmentLogs;
   private final NavigableMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
   private final Set<Segment> unforced = new LinkedHashSet<>();
   private final SpareSegment spare;
-  private final NewNames names;
+  private final UnflushedDirectoryEntries names;
 
   /** Bytes that were appended since {@link #hasMuchUnforced} last returned true. */
   private long unforcedBytes;
@@ -40,18 +40,19 @@ final class SegmentChain {
   /** The last segment, cached because each write needs it. */
   private volatile Segment last;
 
-  SegmentChain(String persistenceId, Path folder, SegmentLogs home, List<Segment> recovered) {
+  SegmentChain(
+      String persistenceId, Path folder, SegmentLogs segmentLogs, List<Segment> recovered) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.home = home;
-    this.spare = new SpareSegment(folder, home.background());
-    this.names = new NewNames(folder, home);
+    this.segmentLogs = segmentLogs;
+    this.spare = new SpareSegment(folder, segmentLogs.background());
+    this.names = new UnflushedDirectoryEntries(folder, segmentLogs);
     recovered.forEach(
         it -> {
           segments.put(it.header.firstSequenceNr(), it);
           last = it;
         });
-    home.metrics().segments(segments.size());
+    segmentLogs.metrics().segments(segments.size());
   }
 
   /** The segments by first sequence number. They may be read while the map changes. */
@@ -71,19 +72,19 @@ final class SegmentChain {
    * @param log the log of these segments
    * @param zeroAhead see {@link SegmentLog#append}
    */
-  Placed append(SegmentLog log, AtomicEntries write, boolean zeroAhead) throws IOException {
+  UnflushedWrite append(SegmentLog log, AtomicEntries write, boolean zeroAhead) throws IOException {
     LogEnd end = log.end();
-    Segment segment = home.files().opening(() -> segmentFor(write.size(), end));
+    Segment segment = segmentLogs.files().opening(() -> segmentFor(write.size(), end));
     EntryFormat.seal(write.bytes(), segment.header.salt(), end.highest(), end.durable());
     unforced.add(segment);
     unforcedBytes += write.size();
     long position = segment.append(write.bytes(), zeroAhead);
-    return new Placed(log, segment, position, write.bytes(), write.lastSequenceNr());
+    return new UnflushedWrite(log, segment, position, write.bytes(), write.lastSequenceNr());
   }
 
   /** Returns a segment with enough space for the bytes. */
   private Segment segmentFor(int bytes, LogEnd end) throws IOException {
-    SegmentSizes sizes = home.sizes();
+    SegmentSizes sizes = segmentLogs.sizes();
     if (last != null && last.hasRoomFor(bytes)) {
       if (sizes.isLarge(last.header.capacity()) && last.end() > last.header.capacity() / 2) {
         spare.prepare(sizes.next(last.header.capacity()));
@@ -111,11 +112,11 @@ final class SegmentChain {
       }
     }
     SegmentHeader header = SegmentHeader.create(end.highest() + 1, end.durable(), capacity);
-    Segment next = Segment.create(home.files(), folder, spare, header);
+    Segment next = Segment.create(segmentLogs.files(), folder, spare, header);
     names.ofSegment();
     segments.put(next.header.firstSequenceNr(), next);
     last = next;
-    home.metrics().segments(1);
+    segmentLogs.metrics().segments(1);
     return next;
   }
 
@@ -128,7 +129,7 @@ final class SegmentChain {
     last.remove();
     DurableFiles.forceDirectory(folder);
     segments.remove(last.header.firstSequenceNr());
-    home.metrics().segments(-1);
+    segmentLogs.metrics().segments(-1);
   }
 
   /**
@@ -150,7 +151,7 @@ final class SegmentChain {
   }
 
   /** The names that must be flushed too. */
-  NewNames names() {
+  UnflushedDirectoryEntries names() {
     return names;
   }
 
@@ -174,7 +175,7 @@ final class SegmentChain {
     }
     segments.remove(oldest.getKey());
     unforced.remove(oldest.getValue());
-    home.metrics().segments(-1);
+    segmentLogs.metrics().segments(-1);
     if (second == null) {
       last = null;
       spare.drop();

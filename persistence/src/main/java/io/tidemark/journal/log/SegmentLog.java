@@ -18,7 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class SegmentLog {
   public final String persistenceId;
   private final Path folder;
-  private final SegmentLogs home;
+  private final SegmentLogs segmentLogs;
   private final LogFiles files;
   private final LogFailure failure;
   private final LogEnd end = new LogEnd();
@@ -31,13 +31,13 @@ public final class SegmentLog {
 
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  SegmentLog(String persistenceId, Path folder, SegmentLogs home) {
+  SegmentLog(String persistenceId, Path folder, SegmentLogs segmentLogs) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.home = home;
-    this.files = new LogFiles(persistenceId, folder, home);
+    this.segmentLogs = segmentLogs;
+    this.files = new LogFiles(persistenceId, folder, segmentLogs);
     this.failure = new LogFailure(persistenceId, folder);
-    this.checkpoints = new Checkpoints(this, home.files(), forcing);
+    this.checkpoints = new Checkpoints(this, segmentLogs.files(), forcing);
   }
 
   /**
@@ -50,7 +50,7 @@ public final class SegmentLog {
       synchronized (this) {
         openFiles();
         failure.clear();
-        end.writerKnows();
+        end.writerRecovered();
         return end.highest();
       }
     }
@@ -87,7 +87,7 @@ public final class SegmentLog {
    * Starts the log again empty after its files have been moved. Rejects writes that were already in
    * progress.
    */
-  public void beginAnew(DiskStep removal) throws IOException {
+  public void resetToEmpty(DiskStep removal) throws IOException {
     synchronized (forcing) {
       synchronized (this) {
         removal.run();
@@ -120,20 +120,20 @@ public final class SegmentLog {
    *     log has failed before; nothing was written
    * @throws IOException when the write failed; recovery then finds out how much of it is on disk
    */
-  public Placed append(AtomicEntries write, boolean zeroAhead) throws IOException {
+  public UnflushedWrite append(AtomicEntries write, boolean zeroAhead) throws IOException {
     open();
     synchronized (this) {
       failure.refuse();
       end.refuseUnlessNext(persistenceId, write.firstSequenceNr());
-      Placed placed = write.bytes() == null ? null : place(write, zeroAhead);
+      UnflushedWrite placed = write.bytes() == null ? null : place(write, zeroAhead);
       end.expectAfter(write.lastSequenceNr());
       return placed;
     }
   }
 
-  private Placed place(AtomicEntries write, boolean zeroAhead) throws IOException {
+  private UnflushedWrite place(AtomicEntries write, boolean zeroAhead) throws IOException {
     try {
-      Placed placed = files.segments().append(this, write, zeroAhead);
+      UnflushedWrite placed = files.segments().append(this, write, zeroAhead);
       end.appended(write.lastSequenceNr());
       return placed;
     } catch (IOException | RuntimeException | Error e) {

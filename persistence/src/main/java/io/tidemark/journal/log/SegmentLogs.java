@@ -131,8 +131,8 @@ public final class SegmentLogs implements EntrySource {
   }
 
   /** Blocks all further reads and writes: every later call fails with this cause. */
-  public void giveUp(IOException cause) {
-    files.giveUp(cause);
+  public void markUnusable(IOException cause) {
+    files.markUnusable(cause);
   }
 
   public OpenFiles files() {

@@ -87,8 +87,9 @@ public final class EntryCursor {
       next.put(0, chunk, chunk.limit() - kept, kept);
     }
     // After a large entry only the next header is read, because the reader may stop here.
-    int wanted = Math.min(next.capacity(), bytes < CHUNK / 4 ? CHUNK : bytes + EntryFormat.FIXED);
-    next.clear().position(kept).limit((int) Math.min(wanted, limit - position));
+    int bytesToRead =
+        Math.min(next.capacity(), bytes < CHUNK / 4 ? CHUNK : bytes + EntryFormat.FIXED);
+    next.clear().position(kept).limit((int) Math.min(bytesToRead, limit - position));
     chunk = next;
     chunkAt = position;
     segment.read(chunk, position + kept);

@@ -69,7 +69,7 @@ public final class EntryEncoder {
     int length = EntryFormat.padded(payloadEnd - start);
     bytes.position(payloadEnd).put(ZEROS, 0, length - (payloadEnd - start));
     bytes.putInt(start + EntryFormat.LENGTH, length);
-    if (EntryFormat.isSummedAhead(payloadEnd - payloadAt)) {
+    if (EntryFormat.hasPrecomputedChecksum(payloadEnd - payloadAt)) {
       bytes.putInt(start + EntryFormat.CRC, payload.checksum(bytes, payloadAt, payloadEnd));
     }
     bytes.putLong(start + EntryFormat.SEQUENCE_NR, sequenceNr);

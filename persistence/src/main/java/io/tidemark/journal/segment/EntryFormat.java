@@ -38,7 +38,7 @@ public final class EntryFormat {
   }
 
   /** Returns whether an unsealed entry stores its payload's checksum in the checksum field. */
-  static boolean isSummedAhead(int payloadLength) {
+  static boolean hasPrecomputedChecksum(int payloadLength) {
     return payloadLength >= Checksums.WORTH_JOINING;
   }
 
@@ -54,7 +54,7 @@ public final class EntryFormat {
       entries.putLong(at + PREVIOUS, before);
       entries.putLong(at + DURABLE, durable);
       int crc =
-          isSummedAhead(entries.getInt(at + PAYLOAD_LENGTH))
+          hasPrecomputedChecksum(entries.getInt(at + PAYLOAD_LENGTH))
               ? crcAround(entries, at, length, salt)
               : crc(entries, at, length, salt);
       entries.putInt(at + CRC, crc);

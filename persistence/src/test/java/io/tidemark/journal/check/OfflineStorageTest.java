@@ -12,7 +12,7 @@ import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LogFixture;
-import io.tidemark.journal.log.Placed;
+import io.tidemark.journal.log.UnflushedWrite;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.StoredSnapshot;
 import io.tidemark.record.NewerVersionException;
@@ -213,7 +213,7 @@ class OfflineStorageTest {
     WriteAhead ahead =
         new WriteAhead(directory.resolve("ahead").resolve("writer"), 1 << 20, background);
     for (int i = 2; i <= 4; i++) {
-      List<Placed> group = new ArrayList<>();
+      List<UnflushedWrite> group = new ArrayList<>();
       group.add(fixture.log("a").append(fixture.entries("a", i, "a" + i), true));
       group.add(fixture.log("b").append(fixture.entries("b", i - 1, "b" + i), true));
       assertTrue(ahead.write(group));
@@ -317,7 +317,7 @@ class OfflineStorageTest {
     Path folder = directory.resolve("ahead");
     WriteAhead ahead = new WriteAhead(folder.resolve("writer"), 1 << 20, background);
     for (int i = 1; i <= 2; i++) {
-      List<Placed> group = new ArrayList<>();
+      List<UnflushedWrite> group = new ArrayList<>();
       for (String id : List.of("a", "b")) {
         group.add(fixture.log(id).append(fixture.entries(id, i, "event"), true));
       }

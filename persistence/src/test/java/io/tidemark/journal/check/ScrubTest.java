@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.journal.FileVersionTest;
-import io.tidemark.journal.SetAside;
+import io.tidemark.journal.QuarantineDirectory;
 import io.tidemark.journal.files.QuietLogs;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.LogMarks;
@@ -130,7 +130,8 @@ class ScrubTest {
     fixture.commit("large", 2, BIG);
     assertEquals(1, fixture.read("large", 2).size());
     LogFixture.damage(fixture.segments("large").get(1), 200);
-    SetAside aside = new SetAside(directory.resolve("aside"), directory.resolve("snapshots"));
+    QuarantineDirectory quarantine =
+        new QuarantineDirectory(directory.resolve("aside"), directory.resolve("snapshots"));
 
     new Scrub(
             fixture.logs(),
@@ -138,7 +139,7 @@ class ScrubTest {
             (id, damage) -> damaged.add(id),
             nanos -> {
               try {
-                aside.take(fixture.log("large"));
+                quarantine.take(fixture.log("large"));
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }

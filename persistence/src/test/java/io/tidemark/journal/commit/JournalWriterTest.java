@@ -162,13 +162,13 @@ class JournalWriterTest {
     CountDownLatch release = hang(writer);
     List<CompletableFuture<?>> all =
         List.of(
-            told(done, "a1 large", write(writer, "a", 1, large)),
-            told(done, "b1 large", write(writer, "b", 1, large)),
-            told(done, "c1", write(writer, "c", 1, "entry")),
-            told(done, "a2", write(writer, "a", 2, "entry")),
-            told(done, "b2", write(writer, "b", 2, "entry")),
-            told(done, "action", writer.run(() -> 0).toCompletableFuture()),
-            told(done, "c2", write(writer, "c", 2, "entry")));
+            recordCompletion(done, "a1 large", write(writer, "a", 1, large)),
+            recordCompletion(done, "b1 large", write(writer, "b", 1, large)),
+            recordCompletion(done, "c1", write(writer, "c", 1, "entry")),
+            recordCompletion(done, "a2", write(writer, "a", 2, "entry")),
+            recordCompletion(done, "b2", write(writer, "b", 2, "entry")),
+            recordCompletion(done, "action", writer.run(() -> 0).toCompletableFuture()),
+            recordCompletion(done, "c2", write(writer, "c", 2, "entry")));
     release.countDown();
 
     await(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)));
@@ -176,7 +176,7 @@ class JournalWriterTest {
     assertEquals(List.of("c1", "a1 large", "a2", "b1 large", "b2", "action", "c2"), done);
   }
 
-  private static CompletableFuture<?> told(
+  private static CompletableFuture<?> recordCompletion(
       List<String> done, String name, CompletableFuture<?> future) {
     return future.thenRun(() -> done.add(name));
   }

@@ -169,7 +169,9 @@ class WriteAheadTest {
       throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
-    fixture.log("a").beginAnew(() -> Files.move(journal.resolve("a"), parent.resolve("set aside")));
+    fixture
+        .log("a")
+        .resetToEmpty(() -> Files.move(journal.resolve("a"), parent.resolve("set aside")));
 
     files.retire();
     background.runAll();
@@ -216,11 +218,11 @@ class WriteAheadTest {
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
     flip(aheadFiles().get(0), "ax1");
     flip(aheadFiles().get(0), "bx1");
-    int[] told = {0};
+    int[] reported = {0};
 
-    Redo.all(ahead, journal, () -> told[0]++);
+    Redo.all(ahead, journal, () -> reported[0]++);
 
-    assertEquals(1, told[0]);
+    assertEquals(1, reported[0]);
   }
 
   @Test
@@ -229,11 +231,11 @@ class WriteAheadTest {
     JournalWriter.Task wrong = task("a", 2, "a2");
     Path segment = fixture.segments("a").get(0);
     fixture.logs().files().close();
-    Path aside = segment.resolveSibling("aside");
-    Files.move(segment, aside);
+    Path movedAway = segment.resolveSibling("aside");
+    Files.move(segment, movedAway);
     commit.commit(List.of(wrong));
     assertTrue(wrong.done().isCompletedExceptionally());
-    Files.move(aside, segment);
+    Files.move(movedAway, segment);
     loseSegmentContents();
 
     assertEquals(1, commit.recover("a"));

@@ -226,11 +226,11 @@ class LogRecoveryTest {
   void a_failed_log_refuses_everything_until_it_is_recovered() throws IOException {
     fixture.commit("a", 1, "one");
     Path segment = onlySegment();
-    Path aside = segment.resolveSibling("aside");
+    Path movedAway = segment.resolveSibling("aside");
     fixture.logs().files().forget(segment);
-    Files.move(segment, aside);
+    Files.move(segment, movedAway);
     assertThrows(IOException.class, () -> fixture.write("a", 2, "two"));
-    Files.move(aside, segment);
+    Files.move(movedAway, segment);
 
     assertThrows(WriteRefusedException.class, () -> fixture.write("a", 2, "two"));
     assertThrows(WriteRefusedException.class, () -> fixture.log("a").force());
@@ -297,11 +297,11 @@ class LogRecoveryTest {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     Path segment = onlySegment();
-    Path aside = segment.resolveSibling("aside");
+    Path movedAway = segment.resolveSibling("aside");
     fixture.logs().files().forget(segment);
-    Files.move(segment, aside);
+    Files.move(segment, movedAway);
     assertThrows(IOException.class, () -> fixture.log("a").force());
-    Files.move(aside, segment);
+    Files.move(movedAway, segment);
 
     assertEquals(List.of("1=one"), fixture.read("a", 1));
     assertThrows(WriteRefusedException.class, () -> fixture.log("a").force());

@@ -14,7 +14,7 @@ import io.tidemark.broker.BrokerStatus;
 import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.controller.actor.ControllerReplica.VotersKnown;
-import io.tidemark.coordinator.actor.CoordinatorsActor;
+import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
@@ -88,9 +88,10 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   /** The controlled shutdown is complete. */
   public record Left() {}
 
-  private record ControllerSaid(ControllerAnswered answer) implements BrokerMessage.Local {}
+  private record WrappedControllerResponse(ControllerAnswered answer)
+      implements BrokerMessage.Local {}
 
-  private record LogTaken(PartitionId partition, Throwable failure)
+  private record QuarantineCompleted(PartitionId partition, Throwable failure)
       implements BrokerMessage.Local {}
 
   private record Tick() implements BrokerMessage.Local {}
@@ -119,7 +120,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       Replicas replicas,
       LocalReplicas running,
       List<PartitionId> stored,
-      LogShelf shelf,
+      LogQuarantine quarantine,
       Consumer<MetadataImage> imageObserver,
       Consumer<String> controllerObserver,
       int voters,
@@ -134,12 +135,12 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final Consumer<String> controllerObserver;
   private final Consumer<String> refused;
   private final LocalReplicas running;
-  private final LogShelf shelf;
+  private final LogQuarantine quarantine;
   private final BrokerCore core;
   private final ClockCheck clock = new ClockCheck();
   private final StatusBoard board = new StatusBoard();
   private final ActorRef<ControllerAnswered> answers;
-  private final ActorRef<CoordinatorsActor.Command> coordinators;
+  private final ActorRef<CoordinatorRuntimeActor.Command> coordinators;
   private final RequestGate gate;
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
@@ -162,22 +163,22 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     this.gate = setup.gate();
     this.refused = setup.refused();
     this.running = setup.running();
-    this.shelf = setup.shelf();
+    this.quarantine = setup.quarantine();
     this.core =
         new BrokerCore(
             new BrokerCore.Setup(
                 setup.registration(),
                 setup.stored(),
-                shelf.content(),
+                quarantine.content(),
                 setup.voters(),
                 UUID::randomUUID));
     ActorRef<BrokerMessage> broker = context.getSelf();
-    shelf.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
-    this.answers = context.messageAdapter(ControllerAnswered.class, ControllerSaid::new);
+    quarantine.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
+    this.answers = context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
     this.coordinators =
         context.spawn(
-            CoordinatorsActor.create(
-                new CoordinatorsActor.Setup(
+            CoordinatorRuntimeActor.create(
+                new CoordinatorRuntimeActor.Setup(
                     self,
                     setup.groups(),
                     (request, answer) -> running.ask(request, true, answer::accept),
@@ -206,7 +207,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
         .onMessage(Control.class, this::onControl)
         .onMessage(ReplicaNotice.AskCoordinator.class, this::onAskCoordinator)
         .onMessage(Group.class, this::onGroup)
-        .onMessage(ControllerSaid.class, this::onControllerSaid)
+        .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(ViewTaken.class, it -> run(new BrokerInput.ViewTaken(it.partition(), it.view())))
         .onMessage(
             ReplicaFailed.class,
@@ -216,7 +217,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                         it.partition(), it.ledEpoch(), it.reason(), it.damaged())))
         .onMessage(
             DamageFound.class, it -> run(new BrokerInput.DamageFound(it.partition(), it.reason())))
-        .onMessage(LogTaken.class, this::onLogTaken)
+        .onMessage(QuarantineCompleted.class, this::onQuarantineCompleted)
         .onMessage(
             ReplicaRecovered.class, it -> run(new BrokerInput.ReplicaRecovered(it.partition())))
         .onMessage(ReplicaErased.class, it -> run(new BrokerInput.ReplicaErased(it.partition())))
@@ -231,7 +232,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onImageChanged(ImageChanged changed) {
     imageObserver.accept(changed.image());
-    coordinators.tell(new CoordinatorsActor.ImageChanged(changed.image()));
+    coordinators.tell(new CoordinatorRuntimeActor.ImageChanged(changed.image()));
     return run(new BrokerInput.MetadataChanged(changed.image()));
   }
 
@@ -244,7 +245,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onDescribeTopic(DescribeTopic ask) {
     ask.replyTo().tell(core.describe(ask.topic()));
-    return run(new BrokerInput.TopicWanted(ask.topic()));
+    return run(new BrokerInput.TopicRequested(ask.topic()));
   }
 
   private Behavior<BrokerMessage> onListTopics(ListTopics ask) {
@@ -263,12 +264,13 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onGroup(Group ask) {
     coordinators.tell(
-        new CoordinatorsActor.Asked(ask.request(), it -> ask.answer().accept((GroupResponse) it)));
-    return run(new BrokerInput.TopicWanted(TopicName.GROUPS));
+        new CoordinatorRuntimeActor.Asked(
+            ask.request(), it -> ask.answer().accept((GroupResponse) it)));
+    return run(new BrokerInput.TopicRequested(TopicName.GROUPS));
   }
 
   private Behavior<BrokerMessage> onAskCoordinator(ReplicaNotice.AskCoordinator ask) {
-    coordinators.tell(new CoordinatorsActor.Asked(ask.request(), ask.answer()));
+    coordinators.tell(new CoordinatorRuntimeActor.Asked(ask.request(), ask.answer()));
     return this;
   }
 
@@ -305,12 +307,13 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     return run(new BrokerInput.Requested(token, ask.request()));
   }
 
-  private Behavior<BrokerMessage> onControllerSaid(ControllerSaid said) {
+  private Behavior<BrokerMessage> onControllerResponse(WrappedControllerResponse wrapped) {
     clock
-        .compare(said.answer().clockMs(), System.currentTimeMillis())
+        .compare(wrapped.answer().clockMs(), System.currentTimeMillis())
         .ifPresent(report -> getContext().getLog().warn(report));
     return run(
-        new BrokerInput.ControllerAnswered(said.answer().requestId(), said.answer().response()));
+        new BrokerInput.ControllerAnswered(
+            wrapped.answer().requestId(), wrapped.answer().response()));
   }
 
   private Behavior<BrokerMessage> onVotersKnown(VotersKnown known) {
@@ -347,10 +350,10 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       replicas.tell(remove.partition(), new PartitionReplica.Remove());
     } else if (effect instanceof BrokerEffect.Stop stop) {
       replicas.tell(stop.partition(), new PartitionReplica.Stop());
-    } else if (effect instanceof BrokerEffect.SetAside aside) {
-      setAside(aside.partition());
-    } else if (effect instanceof BrokerEffect.DeleteAside delete) {
-      shelf.delete(delete.partition());
+    } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
+      quarantineLog(quarantined.partition());
+    } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
+      quarantine.delete(delete.partition());
     } else if (effect instanceof BrokerEffect.Left) {
       leaving.forEach(waiting -> waiting.tell(new Left()));
       leaving.clear();
@@ -364,32 +367,34 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
-    if (shelf.isFull()) {
+    if (quarantine.isFull()) {
       run(new BrokerInput.DiskFull());
     }
     return run(new BrokerInput.TimePassed());
   }
 
   /** Moves one log at a time, and only after its replica has stopped. */
-  private void setAside(PartitionId partition) {
+  private void quarantineLog(PartitionId partition) {
     ActorRef<ReplicaMessage> replica = running.find(partition);
     if (replica != null) {
       replica.tell(new PartitionReplica.Stop());
     } else if (taking.add(partition)) {
       getContext()
-          .pipeToSelf(shelf.take(partition), (done, failure) -> new LogTaken(partition, failure));
+          .pipeToSelf(
+              quarantine.take(partition),
+              (done, failure) -> new QuarantineCompleted(partition, failure));
     }
   }
 
   /** After a failure, the core requests it again. */
-  private Behavior<BrokerMessage> onLogTaken(LogTaken taken) {
+  private Behavior<BrokerMessage> onQuarantineCompleted(QuarantineCompleted taken) {
     taking.remove(taken.partition());
     if (taken.failure() != null) {
       String message = "Cannot move the damaged log of {} to a separate folder; retrying";
       getContext().getLog().warn(message, core.nameOf(taken.partition()), taken.failure());
       return this;
     }
-    return run(new BrokerInput.WasSetAside(taken.partition()));
+    return run(new BrokerInput.LogQuarantined(taken.partition()));
   }
 
   private void report(BrokerEffect.Report report) {

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /** Applies the committed records of a quorum member's log to its image, with one read at a time. */
 final class CommittedMetadata {
   /** The result of a read from disk; pass its batches to {@link #wasRead}. */
-  record WasRead(ByteBuffer batches, Throwable failure) implements ReplicaMessage.Local {}
+  record ReadCompleted(ByteBuffer batches, Throwable failure) implements ReplicaMessage.Local {}
 
   private static final int READ_BYTES = 1 << 20;
 
@@ -41,7 +41,10 @@ final class CommittedMetadata {
     return image;
   }
 
-  /** Returns whether the image has reached the high watermark. If not, {@link WasRead} follows. */
+  /**
+   * Returns whether the image has reached the high watermark. If not, {@link ReadCompleted}
+   * follows.
+   */
   boolean catchUp() {
     long limit = quorum.highWatermark();
     while (!reading && image.nextOffset() < limit) {
@@ -51,7 +54,7 @@ final class CommittedMetadata {
       } else {
         reading = true;
         context.pipeToSelf(
-            log.read(quorum.log(), image.nextOffset(), limit, READ_BYTES), WasRead::new);
+            log.read(quorum.log(), image.nextOffset(), limit, READ_BYTES), ReadCompleted::new);
       }
     }
     return !reading;

@@ -39,9 +39,9 @@ import io.tidemark.quorum.QuorumSettings;
 import io.tidemark.quorum.VoterChange;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.actor.DeadlineTimer;
+import io.tidemark.replica.actor.FetchResponder;
 import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
-import io.tidemark.replica.actor.ReadAnswers;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
@@ -93,7 +93,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   /** This node is about to stop, so another one should lead. */
   public record Resign() implements ReplicaMessage.Local {}
 
-  private record LogSaid(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
+  private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
@@ -122,12 +122,12 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final ControllerCore controller;
   private final LogAccess log;
   private final PendingRequests pendingRequests = new PendingRequests();
-  private final ReadAnswers reads;
+  private final FetchResponder reads;
   private final DeadlineTimer deadline;
   private final QuorumTransport transport;
   private final LateVoters lateVoters;
   private final CommittedMetadata metadata;
-  private QuorumEffect.Led led;
+  private QuorumEffect.BecameLeader led;
   private boolean active;
 
   private ControllerReplica(
@@ -146,10 +146,10 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             context,
             setup.place(),
             PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
-            context.messageAdapter(PartitionLog.Notice.class, LogSaid::new));
+            context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
     this.metadata = new CommittedMetadata(context, quorum, log, this::imageChanged);
     this.reads =
-        new ReadAnswers(
+        new FetchResponder(
             context, () -> "the metadata log", setup.member().self(), log, pendingRequests);
   }
 
@@ -166,13 +166,13 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(
             ReplicaMessage.Reply.class,
             m -> run(new QuorumInput.Answered(m.requestId(), m.response())))
-        .onMessage(LogSaid.class, this::onLogSaid)
+        .onMessage(WrappedLogNotice.class, this::onLogNotice)
         .onMessage(ReplicaMessage.ControllerAsk.class, this::onControllerAsk)
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(ControllerTick.class, m -> control(new ControllerInput.Tick()))
-        .onMessage(CommittedMetadata.WasRead.class, this::onMetadataRead)
+        .onMessage(CommittedMetadata.ReadCompleted.class, this::onMetadataRead)
         .onMessage(QuorumTransport.LogEnd.class, m -> control(m.report()))
-        .onMessage(ReadAnswers.WasRead.class, this::onWasRead)
+        .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
         .onMessage(ReplicaMessage.Vote.class, this::onVote)
         .onMessage(
             ReplicaMessage.VoteReply.class, m -> run(new QuorumInput.VoteAnswered(m.response())))
@@ -218,7 +218,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     }
     if (from.leaderId() == from.id()) {
       // That controller rejects this node's broker, which tells the application why.
-      var way = transport.wayTo(from.address());
+      var way = transport.senderTo(from.address());
       setup.broker().tell(new ControllerMoved(from.id(), from.address(), way));
     }
     return this;
@@ -280,16 +280,16 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new QuorumInput.TimePassed());
   }
 
-  private Behavior<ReplicaMessage> onLogSaid(LogSaid said) {
-    if (said.notice() instanceof PartitionLog.Persisted persisted) {
+  private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
+    if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
       log.persisted(persisted.state());
       return run(new QuorumInput.LogPersisted(persisted.state()));
     }
-    PartitionLog.Recovered recovered = (PartitionLog.Recovered) said.notice();
+    PartitionLog.Recovered recovered = (PartitionLog.Recovered) wrapped.notice();
     return run(new QuorumInput.LogRecovered(recovered.state()));
   }
 
-  private Behavior<ReplicaMessage> onWasRead(ReadAnswers.WasRead read) {
+  private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
     reads.wasRead(read);
     return this;
   }
@@ -349,7 +349,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       run(
           new QuorumInput.SnapshotMade(
               metadata.image().nextOffset(), MetadataSnapshot.of(metadata.image())));
-    } else if (effect instanceof QuorumEffect.Led now) {
+    } else if (effect instanceof QuorumEffect.BecameLeader now) {
       led = now;
       activate();
     } else if (effect instanceof QuorumEffect.LostLeadership) {
@@ -407,7 +407,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     }
   }
 
-  private Behavior<ReplicaMessage> onMetadataRead(CommittedMetadata.WasRead read) {
+  private Behavior<ReplicaMessage> onMetadataRead(CommittedMetadata.ReadCompleted read) {
 
     if (read.failure() != null) {
       getContext()
@@ -437,7 +437,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
           .info(
               "broker {} is the active controller in epoch {}", setup.member().self(), led.epoch());
       control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
-      tellBroker(setup.member().self());
+      notifyBroker(setup.member().self());
     }
   }
 
@@ -456,7 +456,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
    */
   private void leaderKnown(QuorumEffect.LeaderKnown known) {
     if (active || known.leaderId() != setup.member().self()) {
-      tellBroker(known.leaderId());
+      notifyBroker(known.leaderId());
     }
   }
 
@@ -465,14 +465,14 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     setup.broker().tell(new ImageChanged(newer));
   }
 
-  private void tellBroker(int leader) {
+  private void notifyBroker(int leader) {
     boolean isSelf = leader == setup.member().self();
     String address = isSelf ? setup.member().address() : quorum.addressOf(leader);
     Consumer<ReplicaMessage.ControllerAsk> way = null;
     if (isSelf) {
       way = getContext().getSelf()::tell;
     } else if (address != null) {
-      way = transport.wayTo(address);
+      way = transport.senderTo(address);
     }
     setup.broker().tell(new ControllerMoved(leader, address, way));
   }

@@ -102,7 +102,7 @@ final class QuorumTransport {
   }
 
   /** Sends requests to a controller from outside this member's actor. */
-  Consumer<ReplicaMessage.ControllerAsk> wayTo(String address) {
+  Consumer<ReplicaMessage.ControllerAsk> senderTo(String address) {
     ActorSelection member = at(address, ControllerReplica.PATH);
     return ask -> member.tell(ask, akka.actor.ActorRef.noSender());
   }

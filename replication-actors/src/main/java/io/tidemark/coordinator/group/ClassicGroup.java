@@ -96,7 +96,7 @@ final class ClassicGroup {
         .orElse(null);
   }
 
-  private Failed refuseStranger(String memberId) {
+  private Failed rejectUnknownMember(String memberId) {
     ClassicMember member = find(memberId);
     if (member == null) {
       return UNKNOWN;
@@ -106,7 +106,7 @@ final class ClassicGroup {
 
   /** Null for a member of the current generation. */
   Failed refuseOutdated(String memberId, int generation) {
-    Failed stranger = refuseStranger(memberId);
+    Failed stranger = rejectUnknownMember(memberId);
     if (stranger != null) {
       return stranger;
     }
@@ -125,13 +125,13 @@ final class ClassicGroup {
     if (refusal != null) {
       return refusal;
     }
-    find(memberId).heard(now);
+    find(memberId).recordHeartbeat(now);
     return state == GroupState.PREPARING_REBALANCE ? REJOIN : null;
   }
 
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
     ClassicMembership joining = request.member();
-    Failed stranger = refuseStranger(joining.id());
+    Failed stranger = rejectUnknownMember(joining.id());
     if (stranger != null && !request.isNew()) {
       answer.accept(stranger);
       return;
@@ -148,7 +148,7 @@ final class ClassicGroup {
     member.membership = joining;
     protocolType = request.protocolType();
     if (keepsGeneration) {
-      member.heard(now);
+      member.recordHeartbeat(now);
       answer.accept(joined(member));
     } else {
       prepareRebalance(now);
@@ -176,9 +176,9 @@ final class ClassicGroup {
 
   private void enter(GroupState next, long now) {
     state = next;
-    int patience =
+    int maxRebalanceTimeoutMs =
         members.stream().mapToInt(it -> it.membership.rebalanceTimeoutMs()).max().orElse(0);
-    rebalanceDeadline = now + patience * ClassicMember.NANOS_PER_MS;
+    rebalanceDeadline = now + maxRebalanceTimeoutMs * ClassicMember.NANOS_PER_MS;
     changed.run();
   }
 
@@ -229,7 +229,7 @@ final class ClassicGroup {
 
   /** An operator may name a static member by its instance alone. */
   GroupResponse leave(String memberId, long now) {
-    Failed stranger = refuseStranger(memberId);
+    Failed stranger = rejectUnknownMember(memberId);
     if (stranger == UNKNOWN || (stranger == FENCED && MemberIds.isOpaque(memberId))) {
       return stranger;
     }
@@ -277,7 +277,7 @@ final class ClassicGroup {
 
   /** Starts the sessions, and the rebalance that the last coordinator did not finish. */
   void loaded(long now) {
-    members.forEach(it -> it.heard(now));
+    members.forEach(it -> it.recordHeartbeat(now));
     if (state == GroupState.PREPARING_REBALANCE) {
       enter(state, now);
     }

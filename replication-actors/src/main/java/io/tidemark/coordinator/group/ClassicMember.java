@@ -27,7 +27,7 @@ final class ClassicMember {
     return membership.id();
   }
 
-  void heard(long now) {
+  void recordHeartbeat(long now) {
     deadline = now + membership.sessionTimeoutMs() * NANOS_PER_MS;
   }
 
@@ -50,7 +50,7 @@ final class ClassicMember {
     if (isWaiting()) {
       waiting.accept(response);
       waiting = null;
-      heard(now);
+      recordHeartbeat(now);
     }
   }
 }

@@ -35,7 +35,7 @@ final class ClassicProtocols {
         !group.hasMembers()
             || (group.classic != null
                 && group.classic.protocolType().equals(request.protocolType()));
-    if (!isSameType || favourite(joining, all).isEmpty()) {
+    if (!isSameType || preferredProtocol(joining, all).isEmpty()) {
       return inconsistent(group);
     }
     if (all.size() > settings.maxMembers()) {
@@ -85,11 +85,13 @@ final class ClassicProtocols {
   /** The favourite of most members among the assignors that all support; empty without members. */
   static String vote(List<ClassicMembership> members) {
     Map<String, Integer> votes = new LinkedHashMap<>();
-    members.forEach(it -> votes.merge(favourite(it, members).orElseThrow(), 1, Integer::sum));
+    members.forEach(
+        it -> votes.merge(preferredProtocol(it, members).orElseThrow(), 1, Integer::sum));
     return votes.keySet().stream().max(Comparator.comparing(votes::get)).orElse("");
   }
 
-  private static Optional<String> favourite(ClassicMembership member, List<ClassicMembership> all) {
+  private static Optional<String> preferredProtocol(
+      ClassicMembership member, List<ClassicMembership> all) {
     return member.protocols().stream()
         .map(ClassicMembership.Protocol::name)
         .filter(name -> all.stream().allMatch(it -> it.metadata(name).isPresent()))

@@ -31,7 +31,7 @@ final class CommitFencing {
     }
     // A rebalance that leaves the member its partitions does not abort its transaction.
     return inTransaction
-        ? refuseUnheld(group, member, commit)
+        ? rejectUnassigned(group, member, commit)
         : refuseOutdated(group, member, commit, versionsFrom);
   }
 
@@ -49,10 +49,10 @@ final class CommitFencing {
           "member '%s' of group '%s' has sent no heartbeat since the coordinator moved here; nothing was committed"
               .formatted(member.id, group.id));
     }
-    return refuseUnheld(group, member, commit);
+    return rejectUnassigned(group, member, commit);
   }
 
-  private static Failed refuseUnheld(Group group, Group.Member member, CommitOffsets commit) {
+  private static Failed rejectUnassigned(Group group, Group.Member member, CommitOffsets commit) {
     for (CommittedOffset offset : commit.offsets()) {
       if (!member.held.contains(offset.partition())) {
         return new Failed(

@@ -41,7 +41,7 @@ final class Group {
     Set<PartitionId> target = Set.of();
 
     /** The assignment that it was last sent, with {@link #version}; null before the first one. */
-    private Set<PartitionId> told;
+    private Set<PartitionId> sentAssignment;
 
     long version;
     long commitSequence;
@@ -54,7 +54,7 @@ final class Group {
       this.sessionTimeoutMs = sessionTimeoutMs;
     }
 
-    void heard(long now) {
+    void recordHeartbeat(long now) {
       deadline = now + sessionTimeoutMs * NANOS_PER_MS;
     }
 
@@ -183,12 +183,12 @@ final class Group {
   }
 
   /** Removes the partitions that a member no longer reads. */
-  boolean giveUp(Member member, List<PartitionId> stillHeld) {
+  boolean releasePartitions(Member member, List<PartitionId> stillHeld) {
     Set<PartitionId> gone = new HashSet<>(member.held);
     stillHeld.forEach(gone::remove);
     for (PartitionId partition : gone) {
       member.held.remove(partition);
-      member.told.remove(partition);
+      member.sentAssignment.remove(partition);
       holders.remove(partition);
     }
     return !gone.isEmpty();
@@ -213,8 +213,8 @@ final class Group {
       }
       Set<PartitionId> toRead = new HashSet<>(member.held);
       toRead.retainAll(member.target);
-      if (!toRead.equals(member.told)) {
-        member.told = toRead;
+      if (!toRead.equals(member.sentAssignment)) {
+        member.sentAssignment = toRead;
         member.version = versions.getAsLong();
       }
     }
@@ -227,7 +227,7 @@ final class Group {
     Set<PartitionId> inOrder =
         new TreeSet<>(
             Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
-    inOrder.addAll(member.told);
+    inOrder.addAll(member.sentAssignment);
     for (PartitionId partition : inOrder) {
       CommittedOffset at = offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
       all.add(

@@ -89,7 +89,7 @@ final class Groups {
     versionsFrom = newVersionsFrom;
     lastVersion = newVersionsFrom;
     for (Group group : groups.values()) {
-      group.members.values().forEach(member -> member.heard(now));
+      group.members.values().forEach(member -> member.recordHeartbeat(now));
       plan(group);
       if (group.classic != null) {
         group.classic.loaded(now);
@@ -141,33 +141,37 @@ final class Groups {
       groups.put(group.id, group);
       member =
           group.add(
-              heartbeat.memberId(), lastVersion, wanted(heartbeat), heartbeat.sessionTimeoutMs());
+              heartbeat.memberId(),
+              lastVersion,
+              subscribedTopics(heartbeat),
+              heartbeat.sessionTimeoutMs());
       newGeneration(group);
     }
     boolean joins = heartbeat.generation() == Heartbeat.JOIN;
     if (!joins && heartbeat.version() <= member.joined) {
       return CommitFencing.unknown(group.id, member.id);
     }
-    member.heard(now);
+    member.recordHeartbeat(now);
     if (!joins && heartbeat.generation() != group.generation) {
       return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat.version());
     }
-    if (!member.topics.equals(wanted(heartbeat))) {
+    if (!member.topics.equals(subscribedTopics(heartbeat))) {
       Failed refusal =
           refuseSize(group, heartbeat, GroupRecord.Member.sizeOf(member.id, member.topics));
       if (refusal != null) {
         return refusal;
       }
-      member.topics = wanted(heartbeat);
+      member.topics = subscribedTopics(heartbeat);
       newGeneration(group);
-    } else if (heartbeat.version() == member.version && group.giveUp(member, heartbeat.held())) {
+    } else if (heartbeat.version() == member.version
+        && group.releasePartitions(member, heartbeat.held())) {
       settle(group);
       changed(group);
     }
     return assigned(ErrorCode.NONE, group, member, heartbeat.version());
   }
 
-  private static List<String> wanted(Heartbeat heartbeat) {
+  private static List<String> subscribedTopics(Heartbeat heartbeat) {
     return List.copyOf(new TreeSet<>(heartbeat.topics()));
   }
 
@@ -224,7 +228,7 @@ final class Groups {
     }
     Group.Member member = group.members.get(commit.memberId());
     if (member != null) {
-      member.heard(now);
+      member.recordHeartbeat(now);
     }
     Failed refusal = admit(group, commit, false);
     if (refusal != null) {

@@ -34,9 +34,9 @@ final class PartitionAssignor {
     Map<String, List<String>> subscribers = new TreeMap<>();
     new TreeMap<>(subscriptions)
         .forEach(
-            (member, wanted) -> {
+            (member, subscribedTopics) -> {
               load.put(member, 0);
-              for (String topic : new HashSet<>(wanted)) {
+              for (String topic : new HashSet<>(subscribedTopics)) {
                 subscribers.computeIfAbsent(topic, key -> new ArrayList<>()).add(member);
               }
             });
@@ -68,7 +68,7 @@ final class PartitionAssignor {
         give(each.partition(), leastLoaded(each));
       }
     }
-    while (evenOut()) {}
+    while (balanceLoads()) {}
     Map<String, Set<PartitionId>> assignment = new HashMap<>();
     load.keySet().forEach(member -> assignment.put(member, new HashSet<>()));
     owners.forEach((partition, member) -> assignment.get(member).add(partition));
@@ -76,7 +76,7 @@ final class PartitionAssignor {
   }
 
   /** Terminates, because each move reduces the sum of the squared loads. */
-  private boolean evenOut() {
+  private boolean balanceLoads() {
     boolean moved = false;
     for (Eligible each : partitions) {
       String owner = owners.get(each.partition());

@@ -52,7 +52,7 @@ public final class DeadlineTimer {
     long wait = deadline - now;
     if (wait > 0 && wait < SHORT_NANOS) {
       timers.cancel(tick);
-      soon.tellIn(wait);
+      soon.scheduleIn(wait);
     } else {
       soon.cancel();
       timers.startSingleTimer(tick, Duration.ofMillis(Math.max(1, wait / NANOS_PER_MS)));

@@ -120,7 +120,7 @@ public final class LogAccess {
           List<FileRegion> regions =
               reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
           return regions.isEmpty()
-              ? ReadAnswers.found(
+              ? FetchResponder.found(
                   read, reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
               : read.head().withRegions(regions);
         });

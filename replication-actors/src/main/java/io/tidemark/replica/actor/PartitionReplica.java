@@ -91,9 +91,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   /** Stops the replica normally. */
   public record Stop() implements ReplicaMessage.Local {}
 
-  private record LogSaid(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
+  private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
 
-  private record ControllerSaid(BrokerMessage.ControllerAnswered answer)
+  private record WrappedControllerResponse(BrokerMessage.ControllerAnswered answer)
       implements ReplicaMessage.Local {}
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
@@ -135,7 +135,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final Peers peers;
   private final DataChannels channels;
   private final PendingRequests pendingRequests;
-  private final ReadAnswers reads;
+  private final FetchResponder reads;
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
   private final DelayedWakeUps wakeUps;
@@ -161,15 +161,16 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.peers = new Peers(partition, node.locator(), context.getSelf(), channels);
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.controllerAnswers =
-        context.messageAdapter(BrokerMessage.ControllerAnswered.class, ControllerSaid::new);
+        context.messageAdapter(
+            BrokerMessage.ControllerAnswered.class, WrappedControllerResponse::new);
     this.log =
         new LogAccess(
             context,
             node.place(),
             persistenceId(partition, node.self()),
-            context.messageAdapter(PartitionLog.Notice.class, LogSaid::new));
+            context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
     this.reads =
-        new ReadAnswers(
+        new FetchResponder(
             context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
     this.offsets = node.running().enter(partition, context.getSelf());
     timers.startTimerWithFixedDelay(
@@ -192,10 +193,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return newReceiveBuilder()
         .onMessage(ReplicaMessage.Ask.class, this::onAsk)
         .onMessage(ReplicaMessage.Reply.class, this::onReply)
-        .onMessage(LogSaid.class, this::onLogSaid)
+        .onMessage(WrappedLogNotice.class, this::onLogNotice)
         .onMessage(Request.class, it -> ask(it.request(), it.internal(), it.answer()))
-        .onMessage(ReadAnswers.WasRead.class, this::onWasRead)
-        .onMessage(ReadAnswers.Sent.class, this::onSent)
+        .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
+        .onMessage(FetchResponder.Sent.class, this::onSent)
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(AwaitRecords.class, this::onAwaitRecords)
         .onMessage(CheckRetention.class, this::onCheckRetention)
@@ -204,7 +205,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(ReplicaMessage.Located.class, this::onLocated)
         .onMessage(LocatePeers.class, this::onLocatePeers)
         .onMessage(TakeView.class, this::onTakeView)
-        .onMessage(ControllerSaid.class, this::onControllerSaid)
+        .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(Stop.class, this::onStop)
         .onMessage(Remove.class, this::onRemove)
         .onSignal(Terminated.class, this::onLogTerminated)
@@ -321,31 +322,31 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new ReplicaInput.ViewChanged(take.view()));
   }
 
-  private Behavior<ReplicaMessage> onControllerSaid(ControllerSaid said) {
-    ControllerResponse response = said.answer().response();
+  private Behavior<ReplicaMessage> onControllerResponse(WrappedControllerResponse wrapped) {
+    ControllerResponse response = wrapped.answer().response();
     PartitionState state =
         response instanceof ControllerResponse.PartitionAltered altered ? altered.state() : null;
-    return run(new ReplicaInput.IsrAnswered(said.answer().requestId(), response.error(), state));
+    return run(new ReplicaInput.IsrAnswered(wrapped.answer().requestId(), response.error(), state));
   }
 
-  private Behavior<ReplicaMessage> onLogSaid(LogSaid said) {
-    if (said.notice() instanceof PartitionLog.Persisted persisted) {
+  private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
+    if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
       log.persisted(persisted.state());
       return run(new ReplicaInput.LogPersisted(persisted.state()));
     }
-    if (said.notice() instanceof PartitionLog.Erased) {
+    if (wrapped.notice() instanceof PartitionLog.Erased) {
       getContext()
           .getLog()
           .debug("the replica of {} on broker {} is deleted", partition, node.self());
       node.broker().tell(new ReplicaErased(partition));
       return Behaviors.stopped();
     }
-    PartitionLog.Recovered recovered = (PartitionLog.Recovered) said.notice();
+    PartitionLog.Recovered recovered = (PartitionLog.Recovered) wrapped.notice();
     node.broker().tell(new ReplicaRecovered(partition));
     return run(new ReplicaInput.LogRecovered(recovered.state()));
   }
 
-  private Behavior<ReplicaMessage> onWasRead(ReadAnswers.WasRead read) {
+  private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
     if (LogDamage.isIn(read.failure())) {
       node.broker().tell(new DamageFound(partition, LogAccess.reasonOf(read.failure())));
     }
@@ -353,7 +354,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  private Behavior<ReplicaMessage> onSent(ReadAnswers.Sent sent) {
+  private Behavior<ReplicaMessage> onSent(FetchResponder.Sent sent) {
     return run(new ReplicaInput.RecordsSent(sent.bytes()));
   }
 

@@ -42,12 +42,12 @@ import org.junit.jupiter.api.Test;
 
 /** A broker as an actor, between its replicas and a controller. */
 class BrokerNodeTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final UUID INCARNATION = new UUID(1, 1);
   private static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 0);
 
-  private static final LogShelf EMPTY =
-      new LogShelf() {
+  private static final LogQuarantine EMPTY =
+      new LogQuarantine() {
         @Override
         public CompletionStage<Void> take(PartitionId partition) {
           return CompletableFuture.completedFuture(null);
@@ -126,7 +126,7 @@ class BrokerNodeTest {
     return (ControllerAsk)
         controller
             .fishForMessage(
-                PATIENCE,
+                TIMEOUT,
                 message ->
                     message instanceof ControllerAsk ask && kind.isInstance(ask.request())
                         ? FishingOutcomes.complete()
@@ -136,11 +136,12 @@ class BrokerNodeTest {
 
   @Test
   void a_proposal_is_sent_once_since_its_leader_repeats_it_and_other_requests_are_repeated() {
-    TestProbe<BrokerMessage.ControllerAnswered> asker = kit.createTestProbe();
+    TestProbe<BrokerMessage.ControllerAnswered> requester = kit.createTestProbe();
     AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
-    broker.tell(new BrokerMessage.AskController(1, proposal, asker.getRef()));
+    broker.tell(new BrokerMessage.AskController(1, proposal, requester.getRef()));
     broker.tell(
-        new BrokerMessage.AskController(2, new ControllerRequest.InitProducerId(), asker.getRef()));
+        new BrokerMessage.AskController(
+            2, new ControllerRequest.InitProducerId(), requester.getRef()));
     asked(AlterPartition.class);
     asked(ControllerRequest.InitProducerId.class);
 
@@ -148,7 +149,7 @@ class BrokerNodeTest {
         (ControllerAsk)
             controller
                 .fishForMessage(
-                    PATIENCE,
+                    TIMEOUT,
                     message ->
                         message instanceof ControllerAsk ask
                                 && (ask.request() instanceof AlterPartition
@@ -192,7 +193,7 @@ class BrokerNodeTest {
     broker.tell(new BrokerMessage.FindReplica(PARTITION, 3, located.getRef()));
     broker.tell(new BrokerMessage.DescribeReplica(PARTITION, described.getRef()));
 
-    assertEquals("a bit flipped", described.receiveMessage(PATIENCE).failure());
+    assertEquals("a bit flipped", described.receiveMessage(TIMEOUT).failure());
     assertEquals(List.of(), List.copyOf(toReplicas));
   }
 
@@ -202,8 +203,8 @@ class BrokerNodeTest {
   }
 
   private TopicDescribed describe(String topic) {
-    TestProbe<TopicDescribed> asker = kit.createTestProbe();
-    broker.tell(new BrokerMessage.DescribeTopic(topic, asker.getRef()));
-    return asker.receiveMessage(PATIENCE);
+    TestProbe<TopicDescribed> requester = kit.createTestProbe();
+    broker.tell(new BrokerMessage.DescribeTopic(topic, requester.getRef()));
+    return requester.receiveMessage(TIMEOUT);
   }
 }

@@ -229,45 +229,45 @@ class ProducerCoreTest {
 
   @Test
   void records_that_arrive_within_the_linger_travel_together() {
-    ProducerFixture patient = ProducerFixture.ready(lingering(5));
-    patient.send("a");
-    patient.send("b");
-    assertTrue(patient.sent().isEmpty());
+    ProducerFixture longTimeout = ProducerFixture.ready(lingering(5));
+    longTimeout.send("a");
+    longTimeout.send("b");
+    assertTrue(longTimeout.sent().isEmpty());
 
-    patient.pass(5);
+    longTimeout.pass(5);
 
-    assertEquals(2, batchOf(patient.sent().get(0)).recordCount());
+    assertEquals(2, batchOf(longTimeout.sent().get(0)).recordCount());
   }
 
   @Test
   void it_tells_until_when_a_batch_lingers_that_waits_for_nothing_else() {
-    ProducerFixture patient = ProducerFixture.ready(lingering(5));
-    long start = patient.now;
-    assertEquals(Long.MAX_VALUE, patient.core.lingersUntil());
+    ProducerFixture longTimeout = ProducerFixture.ready(lingering(5));
+    long start = longTimeout.now;
+    assertEquals(Long.MAX_VALUE, longTimeout.core.lingersUntil());
 
-    patient.send("a");
-    assertEquals(start + 5_000_000, patient.core.lingersUntil());
+    longTimeout.send("a");
+    assertEquals(start + 5_000_000, longTimeout.core.lingersUntil());
 
-    patient.pass(5);
-    SendBatch first = patient.sent().get(0);
-    patient.send("b");
-    assertEquals(Long.MAX_VALUE, patient.core.lingersUntil());
+    longTimeout.pass(5);
+    SendBatch first = longTimeout.sent().get(0);
+    longTimeout.send("b");
+    assertEquals(Long.MAX_VALUE, longTimeout.core.lingersUntil());
 
-    patient.ok(first, 0);
-    assertEquals(start + 10_000_000, patient.core.lingersUntil());
+    longTimeout.ok(first, 0);
+    assertEquals(start + 10_000_000, longTimeout.core.lingersUntil());
   }
 
   @Test
   void a_flush_does_not_linger_and_is_done_when_all_is_settled() {
-    ProducerFixture patient = ProducerFixture.ready(lingering(5_000));
-    patient.send("a");
+    ProducerFixture longTimeout = ProducerFixture.ready(lingering(5_000));
+    longTimeout.send("a");
 
-    patient.effects.addAll(patient.core.flush(9, patient.now));
-    List<SendBatch> sent = patient.sent();
-    assertTrue(patient.take(Flushed.class).isEmpty());
-    patient.ok(sent.get(0), 3);
+    longTimeout.effects.addAll(longTimeout.core.flush(9, longTimeout.now));
+    List<SendBatch> sent = longTimeout.sent();
+    assertTrue(longTimeout.take(Flushed.class).isEmpty());
+    longTimeout.ok(sent.get(0), 3);
 
-    assertEquals(List.of(new Flushed(9)), patient.take(Flushed.class));
+    assertEquals(List.of(new Flushed(9)), longTimeout.take(Flushed.class));
   }
 
   @Test
@@ -408,15 +408,15 @@ class ProducerCoreTest {
 
   @Test
   void batches_stay_below_the_topics_limit() {
-    ProducerFixture patient = new ProducerFixture(lingering(5));
-    patient.leader(1, 1, 1_000);
+    ProducerFixture longTimeout = new ProducerFixture(lingering(5));
+    longTimeout.leader(1, 1, 1_000);
     for (int i = 0; i < 10; i++) {
-      patient.send("x".repeat(300));
+      longTimeout.send("x".repeat(300));
     }
 
-    patient.effects.addAll(patient.core.producerIdGiven(77, patient.now));
+    longTimeout.effects.addAll(longTimeout.core.producerIdGiven(77, longTimeout.now));
 
-    List<SendBatch> sent = patient.sent();
+    List<SendBatch> sent = longTimeout.sent();
     assertFalse(sent.isEmpty());
     assertTrue(sent.stream().allMatch(batch -> batchOf(batch).sizeInBytes() <= 1_000));
   }
@@ -435,7 +435,7 @@ class ProducerCoreTest {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
     fresh.send("first");
 
-    var failed = (ProducerEffect.Failed) fresh.core.giveUp("it has ended").get(0);
+    var failed = (ProducerEffect.Failed) fresh.core.failPending("it has ended").get(0);
 
     assertEquals(
         "it has ended before topic 'topic' was found; check that it exists", failed.reason());

@@ -57,7 +57,7 @@ public final class ProducerModel {
   private final Acks acks;
 
   /** Nothing is given up then: each record succeeds, unless it is refused at once. */
-  private final boolean patient;
+  private final boolean neverTimesOut;
 
   private final ProducerCore core;
   private final BufferMemory memory = new BufferMemory(MEMORY);
@@ -81,14 +81,14 @@ public final class ProducerModel {
   public ProducerModel(long seed) {
     random = new Random(seed);
     acks = happens(0.8) ? Acks.ALL : happens(0.5) ? Acks.LEADER : Acks.NONE;
-    patient = happens(0.5);
+    neverTimesOut = happens(0.5);
     ProducerCoreSettings settings =
         new ProducerCoreSettings(
             acks,
             random.nextBoolean() ? 1 : 1_024,
             Duration.ofMillis(random.nextInt(3) * 4),
             Compression.NONE,
-            Duration.ofMillis(patient ? 60_000 : 300 + random.nextInt(700)),
+            Duration.ofMillis(neverTimesOut ? 60_000 : 300 + random.nextInt(700)),
             Duration.ofMillis(60),
             Duration.ofMillis(10));
     core = new ProducerCore("topic", settings, random.nextInt(100));
@@ -172,7 +172,7 @@ public final class ProducerModel {
       return;
     }
     if (mayFail && happens(0.05)) {
-      boolean forEver = !patient && happens(0.3);
+      boolean forEver = !neverTimesOut && happens(0.3);
       refuse(request, forEver ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.NOT_ENOUGH_REPLICAS);
       return;
     }
@@ -278,7 +278,7 @@ public final class ProducerModel {
         onSucceeded(success);
       } else if (effect instanceof ProducerEffect.Failed failure) {
         lastFailure = failure;
-        assertTrue(!patient || REFUSALS.contains(failure.error()), failure.toString());
+        assertTrue(!neverTimesOut || REFUSALS.contains(failure.error()), failure.toString());
         for (long token : ProducerFixture.numbers(failure.records())) {
           settle(token, failure.partition(), false);
           failed++;

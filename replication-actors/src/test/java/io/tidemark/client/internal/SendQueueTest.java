@@ -132,7 +132,7 @@ class SendQueueTest {
   @Test
   void what_many_threads_send_is_taken_once_and_in_each_one_s_order() throws Exception {
     int senders = 4;
-    Semaphore told = new Semaphore(0);
+    Semaphore reported = new Semaphore(0);
     List<Thread> threads = new ArrayList<>();
     for (int sender = 0; sender < senders; sender++) {
       int id = sender;
@@ -141,7 +141,7 @@ class SendQueueTest {
               () -> {
                 for (int i = 0; i < 20 * MANY; i++) {
                   if (queue.add(send(id, i))) {
-                    told.release();
+                    reported.release();
                   }
                 }
               });
@@ -153,9 +153,9 @@ class SendQueueTest {
         Duration.ofSeconds(60),
         () -> {
           while (taken.size() < senders * 20 * MANY) {
-            told.acquire();
+            reported.acquire();
             if (queue.take(taken::add)) {
-              told.release();
+              reported.release();
             }
           }
         });

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class QuorumTransportTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration EACH = Duration.ofMillis(2);
 
   /** So many messages take longer than several times the transport's interval. */
@@ -56,13 +56,13 @@ class QuorumTransportTest {
     TestProbe<DeadLetter> lost = late.createDeadLetterProbe();
     TestProbe<Integer> epochs = late.createTestProbe();
     early.spawn(writer(addressOf(late.system())));
-    lost.receiveSeveralMessages(50, PATIENCE);
+    lost.receiveSeveralMessages(50, TIMEOUT);
 
     late.system().systemActorOf(member(epochs), "tidemark", Props.empty());
 
-    int first = epochs.receiveMessage(PATIENCE);
+    int first = epochs.receiveMessage(TIMEOUT);
     epochs.fishForMessage(
-        PATIENCE,
+        TIMEOUT,
         epoch ->
             epoch < first + MANY
                 ? FishingOutcomes.continueAndIgnore()

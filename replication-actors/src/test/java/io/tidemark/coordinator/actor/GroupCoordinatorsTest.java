@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Test;
 
 /** The coordinators of a broker, over a replica that answers as the test says. */
 class GroupCoordinatorsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int SELF = 1;
   private static final UUID GROUPS = new UUID(1, 1);
   private static final UUID ORDERS = new UUID(2, 2);
@@ -165,7 +165,7 @@ class GroupCoordinatorsTest {
   private final AtomicInteger failures = new AtomicInteger();
   private ActorTestKit kit;
   private TestProbe<GroupAnswered> member;
-  private ActorRef<CoordinatorsActor.Command> coordinators;
+  private ActorRef<CoordinatorRuntimeActor.Command> coordinators;
   private long requests;
 
   @BeforeEach
@@ -175,8 +175,8 @@ class GroupCoordinatorsTest {
 
     coordinators =
         kit.spawn(
-            CoordinatorsActor.create(
-                new CoordinatorsActor.Setup(
+            CoordinatorRuntimeActor.create(
+                new CoordinatorRuntimeActor.Setup(
                     SELF,
                     GroupSettings.DEFAULT,
                     (request, answer) -> {
@@ -198,7 +198,7 @@ class GroupCoordinatorsTest {
   }
 
   private void leads(int broker, int epoch) {
-    coordinators.tell(new CoordinatorsActor.ImageChanged(image(broker, epoch)));
+    coordinators.tell(new CoordinatorRuntimeActor.ImageChanged(image(broker, epoch)));
   }
 
   private static MetadataImage image(int broker, int epoch) {
@@ -222,10 +222,10 @@ class GroupCoordinatorsTest {
   private GroupResponse ask(GroupRequest request) {
     long id = ++requests;
     coordinators.tell(
-        new CoordinatorsActor.Asked(
+        new CoordinatorRuntimeActor.Asked(
             request,
             response -> member.getRef().tell(new GroupAnswered(id, (GroupResponse) response))));
-    GroupAnswered answer = member.receiveMessage(PATIENCE);
+    GroupAnswered answer = member.receiveMessage(TIMEOUT);
     assertEquals(id, answer.requestId());
     return answer.response();
   }
@@ -233,7 +233,7 @@ class GroupCoordinatorsTest {
   /** As members do: again while that may help. */
   private GroupResponse askUntilAnswered(GroupRequest request) {
     return member.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         Duration.ofMillis(20),
         () -> {
           GroupResponse response = ask(request);
@@ -319,9 +319,10 @@ class GroupCoordinatorsTest {
     MetadataImage one = image(SELF, 1);
     PartitionState led = one.partition(new PartitionId(GROUPS, 0));
     PartitionChanged another = new PartitionChanged(new PartitionId(GROUPS, 1), led);
-    coordinators.tell(new CoordinatorsActor.ImageChanged(one.apply(one.nextOffset(), another)));
+    coordinators.tell(
+        new CoordinatorRuntimeActor.ImageChanged(one.apply(one.nextOffset(), another)));
     member.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           assertTrue(replica.fetches() > 0);
           return null;
@@ -347,7 +348,7 @@ class GroupCoordinatorsTest {
 
     int fetches = replica.fetches();
     member.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           assertTrue(replica.fetches() > fetches);
           return null;
@@ -362,7 +363,7 @@ class GroupCoordinatorsTest {
     replica.isDamaged(true);
     leads(SELF, 1);
     member.awaitAssert(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           assertTrue(replica.fetches() > 1);
           return null;

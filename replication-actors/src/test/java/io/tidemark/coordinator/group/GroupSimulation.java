@@ -158,7 +158,7 @@ public final class GroupSimulation {
 
   final SplittableRandom random;
   final Mutant mutant;
-  final GroupGhost ghost = new GroupGhost(this);
+  final GroupOracle ghost = new GroupOracle(this);
   final GroupLog log = new GroupLog(this);
   final SimulatedTopic topic = new SimulatedTopic();
   final Map<String, Long> coverage;
@@ -257,13 +257,13 @@ public final class GroupSimulation {
         (50 + random.nextInt(800)) * MS,
         () -> {
           if (!healed) {
-            trouble();
+            injectFault();
             plan();
           }
         });
   }
 
-  private void trouble() {
+  private void injectFault() {
     List<SimulatedMember> alive = members.values().stream().filter(it -> !it.isGone()).toList();
     SimulatedMember one = alive.isEmpty() ? null : alive.get(random.nextInt(alive.size()));
     switch (random.nextInt(11)) {
@@ -360,7 +360,7 @@ public final class GroupSimulation {
           if (coordinator == null || coordinator.gone) {
             return;
           }
-          GroupGhost.Delivery delivery = ghost.delivered();
+          GroupOracle.Delivery delivery = ghost.delivered();
           coordinator.ask(
               mutated(request),
               response -> {
@@ -370,7 +370,7 @@ public final class GroupSimulation {
                 if (mutant == Mutant.ASSIGN_BEFORE_REVOKE
                     && request instanceof Heartbeat heartbeat
                     && response instanceof Assigned assigned) {
-                  after(1, () -> giveUpFor(coordinator, heartbeat, assigned));
+                  after(1, () -> releasePartitionsFor(coordinator, heartbeat, assigned));
                 }
               });
         });
@@ -389,7 +389,7 @@ public final class GroupSimulation {
   }
 
   /** As if the member had given up at once what it was told to give up. */
-  private static void giveUpFor(Leader coordinator, Heartbeat asked, Assigned answer) {
+  private static void releasePartitionsFor(Leader coordinator, Heartbeat asked, Assigned answer) {
     if (answer.partitions() == null || coordinator.gone) {
       return;
     }

@@ -54,9 +54,9 @@ class PartitionAssignorTest {
       topics.put("bills", new TopicPartitions(BILLS, random.nextInt(12)));
       Map<String, List<String>> members = new HashMap<>();
       for (int i = 0; i <= random.nextInt(6); i++) {
-        List<String> wanted = new ArrayList<>(List.of("orders", "bills", "none"));
-        wanted.remove(random.nextInt(3));
-        members.put("m" + i, wanted);
+        List<String> subscribedTopics = new ArrayList<>(List.of("orders", "bills", "none"));
+        subscribedTopics.remove(random.nextInt(3));
+        members.put("m" + i, subscribedTopics);
       }
 
       Map<String, Set<PartitionId>> assignment =
@@ -64,13 +64,13 @@ class PartitionAssignorTest {
 
       Map<PartitionId, String> owners = owners(assignment);
       String what = "seed " + seed + ": " + assignment;
-      int wanted = 0;
+      int subscribedTopics = 0;
       for (Map.Entry<String, TopicPartitions> topic : topics.entrySet()) {
         List<String> takers =
             members.keySet().stream()
                 .filter(it -> members.get(it).contains(topic.getKey()))
                 .toList();
-        wanted += takers.isEmpty() ? 0 : topic.getValue().count();
+        subscribedTopics += takers.isEmpty() ? 0 : topic.getValue().count();
         for (int i = 0; i < topic.getValue().count() && !takers.isEmpty(); i++) {
           String owner = owners.get(new PartitionId(topic.getValue().id(), i));
           int least = takers.stream().mapToInt(it -> assignment.get(it).size()).min().orElseThrow();
@@ -78,7 +78,7 @@ class PartitionAssignorTest {
           assertTrue(assignment.get(owner).size() <= least + 1, what);
         }
       }
-      assertEquals(wanted, owners.size(), what);
+      assertEquals(subscribedTopics, owners.size(), what);
       assertEquals(assignment, PartitionAssignor.assign(members, topics, owners), what);
     }
   }

@@ -113,7 +113,7 @@ public final class NodeProcesses implements AutoCloseable {
       throw new IllegalStateException("node " + id + " is not started: all were ended");
     }
 
-    Path home = Files.createDirectories(homeOf(id));
+    Path nodeDirectory = Files.createDirectories(directoryOf(id));
     List<String> command = new ArrayList<>(launch.java());
     for (Port port : Port.values()) {
       command.add("-D" + port.setting() + "=" + portOf(id, port));
@@ -204,25 +204,25 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /** A node that ended by itself. */
-  public synchronized OptionalInt endedByItself() {
+  public synchronized OptionalInt exitedNode() {
     return processes.entrySet().stream()
         .filter(it -> !it.getValue().isAlive())
         .mapToInt(Map.Entry::getKey)
         .findAny();
   }
 
-  private Path homeOf(int id) {
+  private Path directoryOf(int id) {
     return dir.resolve("node-" + id);
   }
 
   /** Its storage directory. */
   public Path dataOf(int id) {
-    return homeOf(id).resolve("data");
+    return directoryOf(id).resolve("data");
   }
 
   /** What it printed. */
   public Path logOf(int id) {
-    return homeOf(id).resolve("node.log");
+    return directoryOf(id).resolve("node.log");
   }
 
   /** For nodes whose data goes with them: they have nothing to hand over. */

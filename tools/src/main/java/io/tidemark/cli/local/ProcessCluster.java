@@ -24,7 +24,7 @@ public final class ProcessCluster {
   /** The name of actor systems: all nodes of a cluster have it in common, and their clients too. */
   public static final String SYSTEM = "tidemark";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final long POLL_MILLIS = 50;
 
   private final NodeProcesses nodes;
@@ -73,14 +73,14 @@ public final class ProcessCluster {
 
   /** Waits until every replica has been started on its own node, and is in sync. */
   public TopicDescription awaitInSync(String what, String topic) throws Exception {
-    return awaitInSync(what, topic, PATIENCE);
+    return awaitInSync(what, topic, TIMEOUT);
   }
 
   /** The same, where a lot has to be copied. */
-  public TopicDescription awaitInSync(String what, String topic, Duration patience)
+  public TopicDescription awaitInSync(String what, String topic, Duration timeout)
       throws Exception {
     Set<List<Integer>> started = new HashSet<>();
-    return awaitTopic(what, topic, patience, found -> isRunning(found, started));
+    return awaitTopic(what, topic, timeout, found -> isRunning(found, started));
   }
 
   /**
@@ -90,17 +90,17 @@ public final class ProcessCluster {
    */
   public TopicDescription awaitTopic(
       String what, String topic, Predicate<TopicDescription> condition) throws Exception {
-    return awaitTopic(what, topic, PATIENCE, condition);
+    return awaitTopic(what, topic, TIMEOUT, condition);
   }
 
   private TopicDescription awaitTopic(
-      String what, String topic, Duration patience, Predicate<TopicDescription> condition)
+      String what, String topic, Duration timeout, Predicate<TopicDescription> condition)
       throws Exception {
-    long until = System.nanoTime() + patience.toNanos();
+    long until = System.nanoTime() + timeout.toNanos();
     while (System.nanoTime() < until) {
       checkNodes();
       CompletableFuture<TopicDescription> asked = client.describeTopic(topic).toCompletableFuture();
-      Answers.awaitQuietly(asked, POLL_MILLIS * 4);
+      BlockingCalls.awaitQuietly(asked, POLL_MILLIS * 4);
       if (asked.isDone() && !asked.isCompletedExceptionally()) {
         TopicDescription found = asked.join();
         if (topic == null) {
@@ -114,14 +114,14 @@ public final class ProcessCluster {
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
-    throw new IllegalStateException(what + ": not within " + patience.toSeconds() + " s");
+    throw new IllegalStateException(what + ": not within " + timeout.toSeconds() + " s");
   }
 
   /**
    * @throws IllegalStateException when a node has ended that nobody has told to
    */
   public void checkNodes() {
-    OptionalInt ended = nodes.endedByItself();
+    OptionalInt ended = nodes.exitedNode();
     if (ended.isPresent()) {
       throw new IllegalStateException("node " + ended.getAsInt() + " ended by itself");
     }

@@ -62,7 +62,7 @@ public final class Progress {
     return done == shownDone ? UNCHANGED_NANOS : LINE_NANOS;
   }
 
-  public synchronized void say(String message) {
+  public synchronized void report(String message) {
     end();
     out.println(message);
   }

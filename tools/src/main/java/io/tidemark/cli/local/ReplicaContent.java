@@ -1,6 +1,6 @@
 package io.tidemark.cli.local;
 
-import static io.tidemark.cli.local.Answers.await;
+import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;

@@ -33,7 +33,7 @@ class ProgressTest {
     Progress progress = progress(false);
 
     progress.show("sending", 1, 10);
-    progress.say("killing node 1");
+    progress.report("killing node 1");
     progress.show("sending", 2, 10);
 
     assertEquals("sending: 1 of 10\nkilling node 1\nsending: 2 of 10\n", written.toString(UTF_8));
@@ -44,7 +44,7 @@ class ProgressTest {
     Progress progress = progress(true);
 
     progress.show("sending", 5, 10);
-    progress.say("killing node 1");
+    progress.report("killing node 1");
     progress.show("waiting", 0, 0);
 
     assertEquals(

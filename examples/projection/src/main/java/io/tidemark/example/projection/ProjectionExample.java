@@ -34,7 +34,7 @@ public final class ProjectionExample {
       }
       """;
 
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
   private static final long PAUSE_MILLIS = 20;
   private static final int ACCOUNTS = 5;
 
@@ -99,8 +99,8 @@ public final class ProjectionExample {
    * @return the balances
    * @throws IllegalStateException when they are not what was written, each once
    */
-  Map<String, Balance> awaitTruth() throws SQLException, InterruptedException {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+  Map<String, Balance> awaitExpectedBalances() throws SQLException, InterruptedException {
+    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     Map<String, Balance> found = ReadModel.balances(database);
     while (transfers(found) < transfers(truth) && System.nanoTime() < until) {
       Thread.sleep(PAUSE_MILLIS);
@@ -117,7 +117,7 @@ public final class ProjectionExample {
   }
 
   private void show() throws SQLException, InterruptedException {
-    Map<String, Balance> balances = awaitTruth();
+    Map<String, Balance> balances = awaitExpectedBalances();
     Map<String, Integer> nodes = ReadModel.nodes(database);
     System.out.printf("each of %d transfers is counted once:%n", transfers(balances));
     balances.forEach(
@@ -128,6 +128,6 @@ public final class ProjectionExample {
   }
 
   static <T> T await(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

@@ -68,7 +68,7 @@ class BalancesTest {
     await(transfers.write(1_000, 1_500));
     await(meanwhile);
 
-    assertEquals(1_500, ProjectionExample.transfers(transfers.awaitTruth()));
+    assertEquals(1_500, ProjectionExample.transfers(transfers.awaitExpectedBalances()));
     assertNotEquals(killed, TIDEMARK.leader(Balances.TRANSFERS, led));
     assertFalse(ReadModel.nodes(database).containsValue(killed));
     assertTrue(failures.get() >= 10, failures + " failures");

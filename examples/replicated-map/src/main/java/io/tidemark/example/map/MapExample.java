@@ -19,24 +19,26 @@ public final class MapExample {
       }
 
       long tea = await(maps.get(1).put("drink", "tea"));
-      say("node 1 puts drink = tea, which is offset " + tea);
+      printLine("node 1 puts drink = tea, which is offset " + tea);
       for (int id = 1; id <= 3; id++) {
-        say("node " + id + " gets drink at that offset: " + await(maps.get(id).get("drink", tea)));
+        printLine(
+            "node " + id + " gets drink at that offset: " + await(maps.get(id).get("drink", tea)));
       }
 
       int killed = nodes.leader(ReplicatedMap.TOPIC, 0);
       nodes.kill(killed);
-      say("node " + killed + ", the partition's leader, is killed");
+      printLine("node " + killed + ", the partition's leader, is killed");
       int other = killed % 3 + 1;
       long coffee = await(maps.get(other).put("drink", "coffee"));
-      say("node " + other + " puts drink = coffee, which is offset " + coffee);
+      printLine("node " + other + " puts drink = coffee, which is offset " + coffee);
       int third = other % 3 + 1;
-      say("node " + third + " gets the latest drink: " + await(maps.get(third).getLatest("drink")));
+      printLine(
+          "node " + third + " gets the latest drink: " + await(maps.get(third).getLatest("drink")));
 
       nodes.restart(killed);
       maps.put(killed, ReplicatedMap.start(nodes.node(killed)));
-      say("node " + killed + " starts again, with an empty copy");
-      say(
+      printLine("node " + killed + " starts again, with an empty copy");
+      printLine(
           "node "
               + killed
               + " gets the latest drink: "
@@ -44,7 +46,7 @@ public final class MapExample {
     }
   }
 
-  private static void say(String line) {
+  private static void printLine(String line) {
     System.out.println(line);
   }
 

@@ -25,7 +25,7 @@ public final class ReplicatedMap {
   /** With one partition, whose order is the map's. */
   public static final String TOPIC = "map";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final ActorSystem<?> system;
   private final Producer<String, String> producer;
@@ -71,7 +71,7 @@ public final class ReplicatedMap {
    */
   public CompletionStage<Optional<String>> get(String key, long atLeast) {
     return AskPattern.askWithStatus(
-        copy, replyTo -> new MapCopy.Get(key, atLeast, replyTo), PATIENCE, system.scheduler());
+        copy, replyTo -> new MapCopy.Get(key, atLeast, replyTo), TIMEOUT, system.scheduler());
   }
 
   /**

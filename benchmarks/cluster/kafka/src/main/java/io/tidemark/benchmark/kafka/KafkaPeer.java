@@ -185,7 +185,7 @@ final class KafkaPeer implements Peer {
 
   @Override
   public void read(long records, Runnable read) {
-    new KafkaRereader(servers, partitions(), plan.commits).read(records, read);
+    new KafkaBacklogReader(servers, partitions(), plan.commits).read(records, read);
   }
 
   private List<TopicPartition> partitions() {

@@ -12,13 +12,13 @@ import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 final class Network extends AbstractActor {
   @Override
   public Receive createReceive() {
-    return receiveBuilder().match(String.class, this::obey).build();
+    return receiveBuilder().match(String.class, this::executeCommand).build();
   }
 
   /**
    * @param command {@code cut} or {@code heal}, then the others' {@code host:port}
    */
-  private void obey(String command) {
+  private void executeCommand(String command) {
     String[] words = command.split(" ");
     RemoteActorRefProvider provider =
         (RemoteActorRefProvider) ((ExtendedActorSystem) getContext().getSystem()).provider();

@@ -1,0 +1,181 @@
+package io.tidemark.client;
+
+import akka.stream.ActorAttributes;
+import akka.stream.Attributes;
+import akka.stream.FlowShape;
+import akka.stream.Inlet;
+import akka.stream.Outlet;
+import akka.stream.Supervision;
+import akka.stream.stage.AbstractInOutHandler;
+import akka.stream.stage.AsyncCallback;
+import akka.stream.stage.GraphStage;
+import akka.stream.stage.GraphStageLogic;
+import io.tidemark.client.PartitionFeed.Fetched;
+import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.serialization.SerializationFailure;
+import java.nio.ByteBuffer;
+
+/**
+ * Converts fetched records to the application's type and emits them one by one. It runs after all
+ * partitions are merged, so the earlier stages pass one element per fetch instead of one per
+ * record.
+ *
+ * @param <T> type of the emitted elements
+ */
+final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> {
+
+  /** Creates the element for the application. */
+  @FunctionalInterface
+  interface RecordMapper<K, V, T> {
+    T apply(PartitionFeed feed, ConsumerRecord<K, V> record);
+  }
+
+  private final Inlet<Fetched> in = Inlet.create("HandOver.in");
+  private final Outlet<T> out = Outlet.create("HandOver.out");
+  private final ConsumerSettings<K, V> settings;
+  private final RecordMapper<K, V, T> mapper;
+
+  DeserializeStage(ConsumerSettings<K, V> settings, RecordMapper<K, V, T> mapper) {
+    this.settings = settings;
+    this.mapper = mapper;
+  }
+
+  @Override
+  public FlowShape<Fetched, T> shape() {
+    return FlowShape.of(in, out);
+  }
+
+  @Override
+  public GraphStageLogic createLogic(Attributes attributes) {
+    return new Logic(attributes);
+  }
+
+  private final class Logic extends GraphStageLogic {
+    private final Attributes attributes;
+    private final BadRecords badRecords = new BadRecords(settings);
+    private final AsyncCallback<Throwable> deadLetterSent = createAsyncCallback(this::resume);
+
+    /** The fetch that is being emitted; null when it is finished. */
+    private Fetched fetched;
+
+    private boolean awaitsDeadLetter;
+
+    Logic(Attributes attributes) {
+      super(DeserializeStage.this.shape());
+      this.attributes = attributes;
+      setHandlers(
+          in,
+          out,
+          new AbstractInOutHandler() {
+            @Override
+            public void onPush() {
+              fetched = grab(in);
+              releaseIfFinished();
+              emitNext();
+            }
+
+            @Override
+            public void onPull() {
+              if (!awaitsDeadLetter) {
+                emitNext();
+              }
+            }
+
+            @Override
+            public void onUpstreamFinish() {
+              if (!awaitsDeadLetter && (fetched == null || fetched.feed().isStopped())) {
+                completeStage();
+              }
+            }
+          });
+    }
+
+    private void emitNext() {
+      while (fetched != null) {
+        PartitionFeed feed = fetched.feed();
+        ConsumerRecord<K, V> record;
+        try {
+          record = fetched.records().peek(settings.keys(), settings.values());
+        } catch (SerializationFailure failure) {
+          ConsumerRecord<ByteBuffer, ByteBuffer> bytes = fetched.records().next();
+          releaseIfFinished();
+          if (feed.isStopped()) {
+            fetched = null;
+          } else if (!isSkipped(bytes, failure)) {
+            return;
+          }
+          continue;
+        }
+        fetched.records().skip();
+        releaseIfFinished();
+        if (feed.mayEmit(record)) {
+          push(out, mapper.apply(feed, record));
+          if (fetched == null && isClosed(in)) {
+            completeStage();
+          }
+          return;
+        }
+        fetched = null;
+      }
+      if (isClosed(in)) {
+        completeStage();
+      } else {
+        pull(in);
+      }
+    }
+
+    private void releaseIfFinished() {
+      if (!fetched.records().hasNext()) {
+        fetched.share().markEmitted(fetched.lastOffset());
+        fetched = null;
+      }
+    }
+
+    /**
+     * Returns whether to skip the record. False when the stream has failed, or when it waits for
+     * the write to the dead-letter topic.
+     */
+    private boolean isSkipped(
+        ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationFailure failure) {
+      switch (settings.badRecords()) {
+        case SKIP -> badRecords.skipped(failure);
+        case DEAD_LETTER -> {
+          awaitsDeadLetter = true;
+          badRecords
+              .send(record, failure)
+              .whenComplete((done, notSent) -> deadLetterSent.invoke(notSent));
+          return false;
+        }
+        case STOP -> {
+          if (!isResumed(failure)) {
+            failStage(failure);
+            return false;
+          }
+          badRecords.skipped(failure);
+        }
+      }
+      return true;
+    }
+
+    private boolean isResumed(SerializationFailure failure) {
+      return attributes
+          .getAttribute(ActorAttributes.SupervisionStrategy.class)
+          .map(strategy -> !strategy.decider().apply(failure).equals(Supervision.stop()))
+          .orElse(false);
+    }
+
+    private void resume(Throwable notSent) {
+      awaitsDeadLetter = false;
+      if (notSent != null) {
+        failStage(RequestRetrier.cause(notSent));
+      } else {
+        emitNext();
+      }
+    }
+
+    @Override
+    public void postStop() {
+      badRecords.close();
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.SinkQueueWithCancel;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.FetchMemory;
+import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.serialization.Deserializer;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class DeserializeStageTest {
+  private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
+  private static final PartitionId ID = new PartitionId(new UUID(7, 7), 0);
+  private static final int EPOCH = 3;
+
+  private static <T> T get(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+  }
+
+  private static PartitionFeed feed(ConsumerSettings<?, ?> settings, FetchMemory memory) {
+    return new PartitionFeed(
+        PARTITION,
+        ID.topicId(),
+        new Start.Earliest(),
+        new ConsumerActor.Setup(
+            settings,
+            Subscriptions.assignmentFromEarliest(PARTITION),
+            ConsumerActor.Commits.BY_APPLICATION,
+            null,
+            memory,
+            new CompletableFuture<>()),
+        null);
+  }
+
+  @Test
+  void after_a_stop_no_record_is_emitted_and_the_end_is_behind_the_last_one() throws Exception {
+    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
+    try {
+      ConsumerSettings<ByteBuffer, ByteBuffer> settings =
+          ConsumerSettings.create(
+              new FakeBroker(kit.system(), 1).client(kit.system()),
+              Deserializer.byteBuffer(),
+              Deserializer.byteBuffer());
+      FetchMemory memory = new FetchMemory(1 << 20);
+      PartitionFeed feed = feed(settings, memory);
+      FetchedRecords fetched =
+          FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH));
+      SinkQueueWithCancel<Long> emitted =
+          Source.single(new PartitionFeed.Fetched(feed, fetched, 0, memory.open()))
+              .via(new DeserializeStage<>(settings, (from, record) -> record.offset()))
+              .runWith(Sink.queue(), kit.system());
+      long last = get(emitted.pull()).orElseThrow();
+
+      feed.stop();
+
+      for (Optional<Long> next = get(emitted.pull());
+          next.isPresent();
+          next = get(emitted.pull())) {
+        last = next.get();
+      }
+      assertTrue(last < 999, "all of them were emitted");
+      assertEquals(new CommittedOffset(ID, last + 1, EPOCH), feed.end());
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+}

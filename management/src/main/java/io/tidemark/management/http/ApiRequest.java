@@ -1,0 +1,57 @@
+package io.tidemark.management.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.Access;
+import io.tidemark.security.Caller;
+import java.util.Map;
+
+/** One request to the API: who asks, and with which parameters. */
+record ApiRequest(Tidemark node, Caller caller, Map<String, String> parameters) {
+  boolean may(Access access) {
+    return node.broker().allows(caller, access);
+  }
+
+  void require(Access access) {
+    if (!may(access)) {
+      throw new Refusal(
+          StatusCodes.FORBIDDEN,
+          "'%s' is not authorized for: %s; add an ACL".formatted(caller.user(), access));
+    }
+  }
+
+  boolean has(String name) {
+    return !text(name).isEmpty();
+  }
+
+  /** Empty when the parameter is missing. */
+  String text(String name) {
+    return parameters.getOrDefault(name, "");
+  }
+
+  long number(String name, long most) {
+    if (!text(name).matches("\\d{1,18}") || Long.parseLong(text(name)) > most) {
+      throw wrong(name, "a number from 0" + (most < Integer.MAX_VALUE ? " to " + most : ""));
+    }
+    return Long.parseLong(text(name));
+  }
+
+  /** The partition that the parameters name. Only authorized callers learn whether it exists. */
+  TopicPartition partition(Operation operation) {
+    require(Access.topic(operation, text("topic")));
+    Topic topic = node.broker().image().topicsByName().get(text("topic"));
+    if (topic == null) {
+      throw new Refusal(
+          StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(text("topic")));
+    }
+    return new TopicPartition(topic.name(), (int) number("partition", topic.partitions() - 1));
+  }
+
+  Refusal wrong(String name, String allowed) {
+    return new Refusal(
+        StatusCodes.BAD_REQUEST, "%s = '%s'; allowed: %s".formatted(name, text(name), allowed));
+  }
+}

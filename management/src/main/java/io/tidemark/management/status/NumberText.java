@@ -1,0 +1,38 @@
+package io.tidemark.management.status;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Numbers as parts of sentences. */
+final class NumberText {
+  private NumberText() {}
+
+  /** "1 node", "3,000 partitions". */
+  static String count(long number, String noun) {
+    return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+  }
+
+  /** "node 1", "nodes 1, 2 and 3". */
+  static String nodes(List<Integer> ids) {
+    String all = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
+    return (ids.size() == 1 ? "node " : "nodes ") + all.replaceFirst(", (\\d+)$", " and $1");
+  }
+
+  /** The name of the only partition, or the number of several. */
+  static String partitions(long number, String first) {
+    return number == 1 ? first : count(number, "partition");
+  }
+
+  static String capital(String text) {
+    return Character.toUpperCase(text.charAt(0)) + text.substring(1);
+  }
+
+  static String duration(long ms) {
+    long seconds = Math.round(ms / 1e3);
+    if (seconds < 120) {
+      return seconds + " s";
+    }
+    return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+  }
+}

@@ -1,0 +1,57 @@
+package io.tidemark.journal.log;
+
+import io.tidemark.journal.directory.Manifest;
+import io.tidemark.journal.files.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * The names of a log's folder and its new segments that are not flushed yet. A power loss can
+ * remove such a name together with the file's content. Thread-safe: every caller of {@link #force}
+ * returns only when the names are flushed.
+ */
+final class UnflushedDirectoryEntries {
+  private final Path folder;
+  private final SegmentLogs segmentLogs;
+  private long given;
+  private long forced;
+
+  /** Number of this folder among all new folders; 0 if it is on disk. */
+  private long folderNr;
+
+  UnflushedDirectoryEntries(Path folder, SegmentLogs segmentLogs) {
+    this.folder = folder;
+    this.segmentLogs = segmentLogs;
+  }
+
+  synchronized void ofFolder() {
+    folderNr = segmentLogs.folderMade();
+  }
+
+  synchronized void ofSegment() {
+    given++;
+  }
+
+  /** Flushes all names that were added before this call. */
+  void force() throws IOException {
+    long upTo;
+    long newFolder;
+    synchronized (this) {
+      if (forced == given) {
+        return;
+      }
+      upTo = given;
+      newFolder = folderNr;
+    }
+    if (newFolder > 0) {
+      segmentLogs.forceFolder(newFolder);
+      // Not before: a power loss that took the folder would be taken for a lost log.
+      Manifest.add(folder);
+    }
+    DurableFiles.forceDirectory(folder);
+    synchronized (this) {
+      forced = Math.max(forced, upTo);
+      folderNr = folderNr == newFolder ? 0 : folderNr;
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.tidemark.channel;
+
+import akka.actor.Address;
+import akka.actor.typed.ActorRef;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The actors that have recently sent a request to a node. Only they may get its replies.
+ * Thread-safe.
+ */
+final class ReplyFilter {
+  /** Longer than any replica takes to answer. An asker is kept for one to two such periods. */
+  private static final long PERIOD_NANOS = 60_000_000_000L;
+
+  private record Asked(ActorRef<?> requester, Address node) {}
+
+  private volatile Set<Asked> current = ConcurrentHashMap.newKeySet();
+  private volatile Set<Asked> previous = Set.of();
+
+  void add(ActorRef<?> requester, Address node) {
+    current.add(new Asked(requester, node));
+  }
+
+  boolean contains(ActorRef<?> requester, Address node) {
+    Asked asked = new Asked(requester, node);
+    return current.contains(asked) || previous.contains(asked);
+  }
+
+  /** Forgets old askers for as long as the loop runs. */
+  void expireOn(ChannelLoop loop) {
+    previous = current;
+    current = ConcurrentHashMap.newKeySet();
+    loop.schedule(PERIOD_NANOS, () -> expireOn(loop));
+  }
+}

@@ -1,0 +1,99 @@
+package io.tidemark.controller;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.MetadataRecord.BrokerFenced;
+import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Builds one atomic batch of metadata records. Each record is applied immediately, so that later
+ * decisions in the same batch see it.
+ */
+public final class MetadataBatchBuilder {
+  private final List<MetadataRecord> records = new ArrayList<>();
+  private MetadataImage image;
+
+  public MetadataBatchBuilder(MetadataImage latest) {
+    image = latest;
+  }
+
+  public MetadataImage image() {
+    return image;
+  }
+
+  public List<MetadataRecord> records() {
+    return records;
+  }
+
+  public boolean isEmpty() {
+    return records.isEmpty();
+  }
+
+  void add(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+    records.add(record);
+  }
+
+  /** A rule of {@link LeaderElection}. */
+  @FunctionalInterface
+  interface Rule {
+    Optional<PartitionState> next(LeaderElection election, PartitionState state);
+  }
+
+  /** Applies the rule once to each partition with a replica on one of these brokers. */
+  void reelect(Set<Integer> brokers, Rule rule) {
+    Set<PartitionId> touched = new LinkedHashSet<>();
+    brokers.forEach(broker -> touched.addAll(image.partitionsOn(broker)));
+    touched.forEach(partition -> reelect(partition, rule));
+  }
+
+  void reelect(PartitionId partition, Rule rule) {
+    rule.next(electionOf(partition), image.partition(partition))
+        .ifPresent(state -> add(new PartitionChanged(partition, state)));
+  }
+
+  /**
+   * Fences all these brokers before any election. So no broker that is fenced in this batch becomes
+   * leader in it.
+   */
+  void fence(Set<Integer> brokers, boolean clean) {
+    fence(brokers, clean, false);
+  }
+
+  /** Fences brokers whose sessions have timed out. */
+  void expire(Set<Integer> brokers) {
+    fence(brokers, true, true);
+  }
+
+  private void fence(Set<Integer> brokers, boolean clean, boolean expired) {
+    for (int id : brokers) {
+      Broker broker = image.brokers().get(id);
+      if (!broker.fenced()) {
+        add(new BrokerFenced(id, broker.epoch(), expired));
+      }
+    }
+    reelect(brokers, (election, state) -> election.leave(state, brokers, clean));
+  }
+
+  LeaderElection electionOf(PartitionId partition) {
+    Topic topic = image.topicsById().get(partition.topicId());
+    List<Integer> offline = image.partition(partition).offline();
+    if (offline.isEmpty()) {
+      return new LeaderElection(image.brokers(), topic.config());
+    }
+    Map<Integer, Broker> brokers = new HashMap<>(image.brokers());
+    offline.forEach(id -> brokers.computeIfPresent(id, (same, it) -> it.asFenced(false)));
+    return new LeaderElection(brokers, topic.config());
+  }
+}

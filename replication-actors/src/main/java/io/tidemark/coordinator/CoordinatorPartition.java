@@ -1,0 +1,232 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
+import io.tidemark.protocol.DeleteRecordsRequest;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.record.Compression;
+import io.tidemark.record.CorruptRecordException;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Connects a {@link Coordinator} with the replica that stores its log. That replica is the leader
+ * of the partition on the same node, so no message between them is lost.
+ */
+final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
+
+  private static final int FETCH_BYTES = 1 << 20;
+  private static final long RETRY_NANOS = 100_000_000;
+  private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
+
+  private final PartitionId id;
+  private final CoordinatorCalls calls;
+  private final CoordinatorKind<Q, A, R> kind;
+  private final Coordinator<Q, A, R> core;
+  private final Map<Long, Consumer<A>> asks = new HashMap<>();
+
+  private long nextToken;
+
+  private long readFrom;
+  private long readAgainAt = Long.MAX_VALUE;
+  private boolean unreadable;
+  private boolean stopped;
+
+  CoordinatorPartition(
+      PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls) {
+    this.id = id;
+    this.calls = calls;
+    this.core = kind.create(id, epoch);
+    this.kind = kind;
+  }
+
+  PartitionId id() {
+    return id;
+  }
+
+  int epoch() {
+    return core.epoch();
+  }
+
+  void start() {
+    perform(core.start());
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  void stop() {
+    stopped = true;
+    perform(core.stop());
+  }
+
+  void topicsChanged(Map<String, TopicPartitions> topics) {
+    perform(core.topicsChanged(topics));
+  }
+
+  void asked(Q request, Consumer<A> answer) {
+    long token = nextToken++;
+    asks.put(token, answer);
+    perform(core.on(token, request, calls.now));
+  }
+
+  void timePassed() {
+    if (calls.now >= readAgainAt) {
+      readAgainAt = Long.MAX_VALUE;
+      read(readFrom);
+    }
+    perform(core.timePassed(calls.now, calls.wallClockMs));
+  }
+
+  private void produced(ProduceResponse response) {
+    if (response.error() == ErrorCode.NONE) {
+      perform(core.appended(response.baseOffset()));
+    } else if (response.error() == ErrorCode.NOT_ENOUGH_REPLICAS || core.isStarting()) {
+      // Either nothing was written, or a second write does no harm.
+      core.appendRefused(calls.now);
+    } else {
+      stop();
+    }
+  }
+
+  private void listed(ListOffsetsResponse response) {
+    if (response.error() == ErrorCode.NONE) {
+      read(response.offset());
+    } else {
+      readAgainAt = calls.now + RETRY_NANOS;
+    }
+  }
+
+  private void fetched(FetchResponse response) {
+    ErrorCode error = response.error();
+    if (error == ErrorCode.NONE) {
+      taken(response.records(), response.highWatermark());
+    } else if (error.isRetriable()) {
+      readAgainAt = calls.now + RETRY_NANOS;
+    } else if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
+      stop();
+    } else {
+      waitUnreadable(error);
+    }
+  }
+
+  /**
+   * Retries until the log is readable. Unreadable records are not skipped, because they may contain
+   * committed state. Only the requests for this partition have to wait.
+   */
+  private void waitUnreadable(Object reason) {
+    if (!unreadable) {
+      calls.report(
+          true,
+          "Coordinator for %s-%d cannot start in epoch %d, and retries every 5 s: its"
+              + " log cannot be read: %s",
+          kind.topic(),
+          id.partition(),
+          epoch(),
+          reason);
+    }
+    unreadable = true;
+    readAgainAt = calls.now + UNREADABLE_RETRY_NANOS;
+  }
+
+  private void taken(ByteBuffer batches, long highWatermark) {
+    List<StoredRecord<R>> records = new ArrayList<>();
+    long next = readFrom;
+    try {
+      for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
+        batch.validate();
+        if (batch.baseOffset() > next) {
+          throw new CorruptRecordException(
+              "offset %d is missing; the next batch begins at offset %d"
+                  .formatted(next, batch.baseOffset()));
+        }
+        if (batch.nextOffset() > highWatermark) {
+          break;
+        }
+        for (Record record : batch.records()) {
+          records.add(stored(record, batch.leaderEpoch()));
+        }
+        next = batch.nextOffset();
+      }
+    } catch (IllegalArgumentException | CorruptRecordException e) {
+      waitUnreadable(e);
+      return;
+    }
+    unreadable = false;
+    perform(core.read(records, next, calls.now));
+  }
+
+  private StoredRecord<R> stored(Record record, int batchEpoch) {
+    if (record.value() == null) {
+      throw new IllegalArgumentException("record without a value at offset " + record.offset());
+    }
+    byte[] bytes = new byte[record.value().remaining()];
+    record.value().duplicate().get(bytes);
+    return new StoredRecord<>(record.offset(), batchEpoch, kind.decode(bytes));
+  }
+
+  private void perform(List<CoordinatorEffect<A, R>> effects) {
+    for (CoordinatorEffect<A, R> effect : effects) {
+      if (effect instanceof CoordinatorEffect.Append<A, R> append) {
+        append(append.records());
+      } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
+        read(read.offset());
+      } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
+        asks.remove(reply.token()).accept(reply.response());
+      } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
+        ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
+      } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
+        calls.ask(ask.request(), response -> perform(core.answered(ask.requestId(), response)));
+      } else {
+        throw new IllegalArgumentException("unknown effect " + effect);
+      }
+    }
+  }
+
+  private void append(List<R> records) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    for (R record : records) {
+      batch.append(calls.wallClockMs, null, ByteBuffer.wrap(kind.encode(record)), List.of());
+    }
+    ask(new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)), this::produced);
+  }
+
+  private void read(long offset) {
+    readFrom = offset;
+    if (offset < 0) {
+      ask(
+          new ListOffsetsRequest(id, epoch(), ListOffsetsRequest.Position.EARLIEST, -1),
+          this::listed);
+    } else {
+      ask(FetchRequest.reader(id, epoch(), offset, 0, FETCH_BYTES), this::fetched);
+    }
+  }
+
+  private <T extends ReplicaResponse> void ask(ReplicaRequest<T> request, Consumer<T> answer) {
+    calls.askLog(
+        request,
+        response -> {
+          if (!stopped) {
+            answer.accept(response);
+          }
+        });
+  }
+}

@@ -1,0 +1,24 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+
+/** An action that {@link CoordinatorRuntime} requests. */
+public sealed interface CoordinatorRuntimeEffect {
+  /**
+   * Sends a request to a replica. One on this broker takes it as an internal request, and always
+   * answers.
+   */
+  record Send(long requestId, int broker, ReplicaRequest<?> request)
+      implements CoordinatorRuntimeEffect {}
+
+  /** The replica on that broker does not answer: find it again, because it may have restarted. */
+  record ForgetReplica(int broker, PartitionId partition) implements CoordinatorRuntimeEffect {}
+
+  record AskController(long requestId, ControllerRequest request)
+      implements CoordinatorRuntimeEffect {}
+
+  /** A line for the log. */
+  record Report(boolean warning, String message) implements CoordinatorRuntimeEffect {}
+}

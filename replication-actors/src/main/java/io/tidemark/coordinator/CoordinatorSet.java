@@ -1,0 +1,111 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.PartitionId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * A broker's coordinators of one kind. There is one for each partition of its topic that the broker
+ * leads, and a new one for each leader epoch.
+ */
+final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
+  private final CoordinatorKind<Q, A, R> kind;
+  private final CoordinatorCalls calls;
+  private final Map<Integer, CoordinatorPartition<Q, A, R>> led = new TreeMap<>();
+
+  CoordinatorSet(CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls) {
+    this.kind = kind;
+    this.calls = calls;
+  }
+
+  void imageChanged(MetadataImage before) {
+    Topic topic = calls.image.topicsByName().get(kind.topic());
+    if (topic == null) {
+      stop();
+      return;
+    }
+    for (int i = 0; i < topic.partitions(); i++) {
+      PartitionId id = new PartitionId(topic.id(), i);
+      PartitionState state = calls.image.partition(id);
+      boolean leads = state.leader() == calls.self;
+      if (led.containsKey(i) && (!leads || led.get(i).epoch() != state.leaderEpoch())) {
+        led.remove(i).stop();
+      }
+      if (leads && !led.containsKey(i)) {
+        start(id, state.leaderEpoch());
+      }
+    }
+    if (!led.isEmpty() && before.topicsByName() != calls.image.topicsByName()) {
+      Map<String, TopicPartitions> topics = topics();
+      led.values().forEach(replica -> replica.topicsChanged(topics));
+    }
+  }
+
+  private void start(PartitionId id, int epoch) {
+    CoordinatorPartition<Q, A, R> replica = new CoordinatorPartition<>(id, epoch, kind, calls);
+    led.put(id.partition(), replica);
+    replica.topicsChanged(topics());
+    replica.start();
+  }
+
+  private Map<String, TopicPartitions> topics() {
+    Map<String, TopicPartitions> topics = new HashMap<>();
+    calls
+        .image
+        .topicsByName()
+        .forEach(
+            (name, topic) -> topics.put(name, new TopicPartitions(topic.id(), topic.partitions())));
+    topics.remove(kind.topic());
+    return topics;
+  }
+
+  void asked(Q request, Consumer<A> answer) {
+    Topic topic = calls.image.topicsByName().get(kind.topic());
+    CoordinatorPartition<Q, A, R> replica =
+        topic == null ? null : led.get(kind.partitionOf(request, topic.partitions()));
+    if (replica == null) {
+      String reason =
+          "broker %d is not the coordinator for this id; find the new one, and try again";
+      answer.accept(kind.refused(ErrorCode.NOT_COORDINATOR, reason.formatted(calls.self)));
+    } else {
+      replica.asked(request, answer);
+    }
+  }
+
+  /**
+   * A coordinator that has stopped restarts in the same epoch. It finds out the results of its
+   * writes by reading the log.
+   */
+  void timePassed() {
+    for (CoordinatorPartition<Q, A, R> replica : List.copyOf(led.values())) {
+      if (replica.isStopped()) {
+        // No warning, because an orderly stop also causes this by failing a write in flight.
+        calls.report(
+            false,
+            "Coordinator for %s-%d restarted in epoch %d",
+            kind.topic(),
+            replica.id().partition(),
+            replica.epoch());
+        start(replica.id(), replica.epoch());
+      } else {
+        replica.timePassed();
+      }
+    }
+  }
+
+  boolean isIdle() {
+    return led.isEmpty();
+  }
+
+  void stop() {
+    led.values().forEach(CoordinatorPartition::stop);
+    led.clear();
+  }
+}

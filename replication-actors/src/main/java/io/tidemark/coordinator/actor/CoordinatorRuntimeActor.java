@@ -1,0 +1,181 @@
+package io.tidemark.coordinator.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PreRestart;
+import akka.actor.typed.SupervisorStrategy;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.coordinator.CoordinatorRuntime;
+import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.replica.actor.PeerLocator;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * The actor that runs {@link CoordinatorRuntime}. After a failure it restarts, and reads the state
+ * from the logs.
+ */
+public final class CoordinatorRuntimeActor
+    extends AbstractBehavior<CoordinatorRuntimeActor.Command> {
+  public sealed interface Command {}
+
+  public record ImageChanged(MetadataImage image) implements Command {}
+
+  /** See {@link CoordinatorRuntime#asked}. */
+  public record Asked(Request<?> request, Consumer<Response> answer) implements Command {}
+
+  /**
+   * @param self the broker's ID
+   * @param replicas asks a replica of this broker with an internal request; always answers
+   * @param locator finds the replicas of other brokers
+   */
+  public record Setup(
+      int self,
+      GroupSettings groups,
+      BiConsumer<ReplicaRequest<?>, Consumer<Response>> replicas,
+      PeerLocator locator,
+      BiConsumer<ControllerRequest, Consumer<Response>> controller) {}
+
+  private record Answered(long requestId, Response response)
+      implements Command, DeadLetterSuppression {}
+
+  private record Located(ReplicaMessage.Located located) implements Command {}
+
+  private record Tick() implements Command {}
+
+  private static final Duration TICK = Duration.ofMillis(50);
+  private static final long ORIGIN = System.nanoTime();
+
+  private final TimerScheduler<Command> timers;
+  private final Setup setup;
+  private final CoordinatorRuntime core;
+  private final RemoteLeaders leaders;
+  private final ActorRef<ReplicaMessage.Reply> replies;
+
+  /** Survives a restart of the actor, because it is not sent again. */
+  private final AtomicReference<MetadataImage> image;
+
+  private boolean ticking;
+
+  private CoordinatorRuntimeActor(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      Setup setup,
+      AtomicReference<MetadataImage> image) {
+    super(context);
+    context.setLoggerName(CoordinatorRuntimeActor.class);
+    this.timers = timers;
+    this.setup = setup;
+    this.image = image;
+    // Answers from before a restart must not match a new request.
+    this.core = new CoordinatorRuntime(setup.self(), setup.groups(), System.nanoTime() - ORIGIN);
+    this.leaders =
+        new RemoteLeaders(
+            setup.locator(),
+            context.getSystem(),
+            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+    this.replies =
+        context.messageAdapter(
+            ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
+    context.getSelf().tell(new ImageChanged(image.get()));
+  }
+
+  public static Behavior<Command> create(Setup setup) {
+    AtomicReference<MetadataImage> image = new AtomicReference<>(MetadataImage.EMPTY);
+    return Behaviors.supervise(
+            Behaviors.<Command>setup(
+                context ->
+                    Behaviors.withTimers(
+                        timers -> new CoordinatorRuntimeActor(context, timers, setup, image))))
+        .onFailure(SupervisorStrategy.restartWithBackoff(TICK, Duration.ofSeconds(10), 0.1));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Answered.class, it -> perform(core().answered(it.requestId(), it.response())))
+        .onMessage(Asked.class, it -> perform(core().asked(it.request(), it.answer())))
+        .onMessage(Tick.class, this::onTick)
+        .onMessage(ImageChanged.class, this::onImageChanged)
+        .onMessage(Located.class, this::onLocated)
+        .onSignal(
+            PreRestart.class,
+            signal -> {
+              core.stop();
+              return this;
+            })
+        .build();
+  }
+
+  private Behavior<Command> onImageChanged(ImageChanged changed) {
+    if (changed.image().nextOffset() > image.get().nextOffset()) {
+      image.set(changed.image());
+    }
+    leaders.imageChanged(changed.image());
+    return perform(core().imageChanged(changed.image()));
+  }
+
+  private Behavior<Command> onLocated(Located found) {
+    leaders.located(found.located());
+    return this;
+  }
+
+  private Behavior<Command> onTick(Tick tick) {
+    ticking = false;
+    return perform(core().timePassed());
+  }
+
+  private CoordinatorRuntime core() {
+    return core.at(System.nanoTime() - ORIGIN, System.currentTimeMillis());
+  }
+
+  private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {
+    effects.forEach(this::perform);
+    if (!ticking && !core.isIdle()) {
+      ticking = true;
+      timers.startSingleTimer(new Tick(), TICK);
+    }
+    return this;
+  }
+
+  private void perform(CoordinatorRuntimeEffect effect) {
+    if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == setup.self()) {
+      setup.replicas().accept(send.request(), answerTo(send.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
+      leaders.send(
+          send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
+    } else if (effect instanceof CoordinatorRuntimeEffect.ForgetReplica forget) {
+      leaders.forget(forget.broker(), forget.partition());
+    } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
+      setup.controller().accept(ask.request(), answerTo(ask.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
+      if (report.warning()) {
+        getContext().getLog().warn(report.message());
+      } else {
+        getContext().getLog().info(report.message());
+      }
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private Consumer<Response> answerTo(long requestId) {
+    ActorRef<Command> self = getContext().getSelf();
+    return response -> self.tell(new Answered(requestId, response));
+  }
+}

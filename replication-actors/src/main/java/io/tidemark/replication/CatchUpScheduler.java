@@ -1,0 +1,84 @@
+package io.tidemark.replication;
+
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Decides which of a node's lagging replicas fetch now. If hundreds fetched at the same time, their
+ * answers would overload the connections and the heap. A few at a time use the disk and the network
+ * just as well, and the first replicas are in sync sooner.
+ *
+ * <p>Replicas take turns in the order of their requests. A turn ends after {@link #TURN_NANOS} if
+ * others are waiting, so a replica that never catches up does not block the others. A replica that
+ * stops asking loses its turn or its place after {@link #LEASE_NANOS}.
+ *
+ * <p>All replicas of a node share one object. Thread-safe; callers pass the time of a common
+ * monotonic clock.
+ */
+public final class CatchUpScheduler {
+  static final long TURN_NANOS = 5_000_000_000L;
+
+  /** Longer than the timeout of a fetch. */
+  static final long LEASE_NANOS = 10_000_000_000L;
+
+  private static final long PAUSE_NANOS = 20_000_000;
+  private static final long PAUSE_MAX_NANOS = 1_000_000_000;
+
+  /** The start of a turn, and the last time that its holder renewed it. */
+  private record Turn(long since, long seen) {}
+
+  private final int atOnce;
+  private final Map<Object, Turn> holders = new LinkedHashMap<>();
+
+  /** The waiting replicas in order, with the time of their last request. */
+  private final Map<Object, Long> waiting = new LinkedHashMap<>();
+
+  /**
+   * @param atOnce maximum number of simultaneous turns, at least 1
+   */
+  public CatchUpScheduler(int atOnce) {
+    this.atOnce = atOnce;
+  }
+
+  /**
+   * Requests a turn or renews the current one.
+   *
+   * @param who identifies the replica; must be the same object each time
+   * @return {@code now} if the replica has a turn; otherwise the time to ask again
+   */
+  synchronized long opensAt(Object who, long now) {
+    holders.values().removeIf(turn -> now - turn.seen() > LEASE_NANOS);
+    waiting.values().removeIf(asked -> now - asked > LEASE_NANOS);
+    Turn held = holders.remove(who);
+    boolean isOver = held != null && now - held.since() >= TURN_NANOS && !waiting.isEmpty();
+    if (held != null && !isOver) {
+      holders.put(who, new Turn(held.since(), now));
+      return now;
+    }
+    waiting.put(who, now);
+    int place = placeOf(who);
+    if (place < atOnce - holders.size()) {
+      waiting.remove(who);
+      holders.put(who, new Turn(now, now));
+      return now;
+    }
+    // A replica far back in the queue asks less often, because it will not get a turn soon.
+    return now + Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * (1 + place / atOnce));
+  }
+
+  /** Ends the turn, or removes the replica from the queue. */
+  synchronized void leave(Object who) {
+    holders.remove(who);
+    waiting.remove(who);
+  }
+
+  private int placeOf(Object who) {
+    int place = 0;
+    Iterator<Object> others = waiting.keySet().iterator();
+    while (others.next() != who) {
+      place++;
+    }
+    return place;
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.simulation;
+
+import io.tidemark.broker.BrokerCore;
+import io.tidemark.broker.BrokerEffect;
+import io.tidemark.broker.BrokerInput;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest.ReportReplicas;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.PartitionView;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** How a broker can go wrong: in what it lets its replicas do, and in what it tells of them. */
+final class BrokerMutants {
+  private BrokerMutants() {}
+
+  /** A broker goes by metadata that speaks of an older incarnation of it. */
+  static final class SameEpochAfterRestart extends Rules {
+    @Override
+    BrokerCore broker(BrokerCore.Setup setup) {
+      return new BrokerCore(setup) {
+        @Override
+        protected long viewEpoch(MetadataImage known) {
+          Broker self = known.brokers().get(setup.registration().brokerId());
+          return self == null ? -1 : self.epoch();
+        }
+      };
+    }
+  }
+
+  /** A leader whose log failed goes on in the same epoch with what it recovers. */
+  static final class LeadAgainAfterLogFailure extends Rules {
+    @Override
+    BrokerCore broker(BrokerCore.Setup setup) {
+      return new BrokerCore(setup) {
+        @Override
+        protected boolean mayTake(PartitionView view) {
+          return true;
+        }
+      };
+    }
+  }
+
+  /** A broker is silent as long as one of its logs does not work. */
+  static final class LogFailureEndsHeartbeats extends Rules {
+    @Override
+    BrokerCore broker(BrokerCore.Setup setup) {
+      return new BrokerCore(setup) {
+        private final Set<PartitionId> failed = new HashSet<>();
+
+        @Override
+        public List<BrokerEffect> on(BrokerInput input, long now) {
+          if (input instanceof BrokerInput.ReplicaFailed failure) {
+            failed.add(failure.partition());
+          } else if (input instanceof BrokerInput.ReplicaRecovered recovered) {
+            failed.remove(recovered.partition());
+          }
+          boolean isSilent = input instanceof BrokerInput.TimePassed && !failed.isEmpty();
+          return isSilent ? List.of() : super.on(input, now);
+        }
+      };
+    }
+  }
+
+  /** The controller does not hear of a log that failed, and counts on its replica. */
+  static final class LogFailureNotReported extends Rules {
+    @Override
+    BrokerCore broker(BrokerCore.Setup setup) {
+      return new BrokerCore(setup) {
+        @Override
+        public List<BrokerEffect> on(BrokerInput input, long now) {
+          return super.on(input, now).stream().filter(it -> !isReport(it)).toList();
+        }
+      };
+    }
+
+    private static boolean isReport(BrokerEffect effect) {
+      return effect instanceof BrokerEffect.AskController ask
+          && ask.request() instanceof ReportReplicas;
+    }
+  }
+
+  /** A damaged log is thrown away before the controller has stopped to count on it. */
+  static final class DamagedLogThrownAwayTooEarly extends Rules {
+    @Override
+    BrokerCore broker(BrokerCore.Setup setup) {
+      return new BrokerCore(setup) {
+        @Override
+        public List<BrokerEffect> on(BrokerInput input, long now) {
+          List<BrokerEffect> effects = super.on(input, now);
+          if (input instanceof BrokerInput.ReplicaFailed failure && failure.damaged()) {
+            effects.add(new BrokerEffect.QuarantineLog(failure.partition()));
+          }
+          return effects;
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent.LogRestarted;
+import io.tidemark.log.LogEvent.LogTruncated;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.DeleteRecordsResponse;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.QuorumMessage.VoteResponse;
+import io.tidemark.quorum.QuorumEffect;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.ReplicaInput.Answered;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaEffect.Persist;
+import io.tidemark.replication.ReplicaEffect.Send;
+
+/** Counts which branches of the protocol were taken, by what the cores say and want. */
+final class CoverageRecorder {
+  private static final ErrorCode[] ERRORS = ErrorCode.values();
+  private static final String[] FETCH = names("fetch-");
+  private static final String[] EPOCH_END = names("epoch-end-");
+  private static final String[] PRODUCE = names("produce-");
+  private static final String[] LIST = names("list-offsets-");
+  private static final String[] DELETE = names("delete-records-");
+  private static final String[] CONTROLLER = names("controller-");
+  private static final String[] VOTE = names("vote-");
+
+  private final Coverage coverage;
+
+  CoverageRecorder(Simulation sim) {
+    coverage = sim.coverage;
+  }
+
+  private static String[] names(String prefix) {
+    String[] names = new String[ERRORS.length];
+    for (ErrorCode error : ERRORS) {
+      names[error.ordinal()] = prefix + error;
+    }
+    return names;
+  }
+
+  void replica(ReplicaShell replica, ReplicaInput input, ReplicaEffect effect) {
+    if (effect instanceof Persist persist) {
+      if (persist.event() instanceof LogTruncated cut) {
+        coverage.count(truncation(replica, input, cut));
+      } else if (persist.event() instanceof LogRestarted) {
+        coverage.count("truncation-restart");
+      }
+    } else if (effect instanceof Send send && send.request() instanceof FetchRequest fetch) {
+      if (fetch.ackOffset() < fetch.fetchOffset()) {
+        coverage.count("fetch-ahead-of-disk");
+      }
+      if (fetch.maxBytes() == 0) {
+        coverage.count("fetch-of-leader-end-only");
+      }
+    }
+  }
+
+  private static String truncation(ReplicaShell replica, ReplicaInput input, LogTruncated cut) {
+    if (cut.endOffset() == replica.log.state().endOffset()) {
+      return "truncation-of-epochs-only";
+    }
+    return input instanceof Answered answer
+            && answer.response() instanceof OffsetsForLeaderEpochResponse
+        ? "truncation-to-leader-end"
+        : "truncation-at-divergence";
+  }
+
+  void quorum(QuorumEffect effect) {
+    if (effect instanceof QuorumEffect.SendVote vote) {
+      coverage.count(vote.request().preVote() ? "quorum-pre-vote" : "quorum-vote");
+    } else if (effect instanceof QuorumEffect.BecameLeader) {
+      coverage.count("quorum-led");
+    } else if (effect instanceof QuorumEffect.LostLeadership) {
+      coverage.count("quorum-leadership-lost");
+    } else if (effect instanceof QuorumEffect.SendEnd) {
+      coverage.count("quorum-resigned");
+    } else if (effect instanceof QuorumEffect.SnapshotLoaded) {
+      coverage.count("quorum-snapshot-loaded");
+    } else if (effect instanceof QuorumEffect.AnswerVoterChange change) {
+      coverage.count("voter-change-" + change.error());
+    } else if (effect instanceof QuorumEffect.Replicate replicate
+        && replicate.effect() instanceof Persist persist
+        && persist.event() instanceof LogTruncated) {
+      coverage.count("quorum-truncation");
+    }
+  }
+
+  void answer(Object response) {
+    if (response instanceof FetchResponse fetch) {
+      coverage.count(
+          fetch.diverging() == null ? FETCH[fetch.error().ordinal()] : "fetch-diverging");
+    } else if (response instanceof ProduceResponse produce) {
+      coverage.count(PRODUCE[produce.error().ordinal()]);
+    } else if (response instanceof OffsetsForLeaderEpochResponse end) {
+      coverage.count(EPOCH_END[end.error().ordinal()]);
+    } else if (response instanceof ListOffsetsResponse list) {
+      coverage.count(LIST[list.error().ordinal()]);
+    } else if (response instanceof DeleteRecordsResponse deletion) {
+      coverage.count(DELETE[deletion.error().ordinal()]);
+    } else if (response instanceof VoteResponse vote) {
+      coverage.count(
+          vote.error() == ErrorCode.NONE
+              ? (vote.preVote() ? "pre-vote-" : "vote-") + (vote.granted() ? "granted" : "refused")
+              : VOTE[vote.error().ordinal()]);
+    } else if (response instanceof ControllerResponse controller) {
+      coverage.count(CONTROLLER[controller.error().ordinal()]);
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package io.tidemark.simulation;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** What an onlooker knows of one log: all that was ever committed, and which batches ever were. */
+final class LogOracle {
+  private final List<SimulatedBatch> committed = new ArrayList<>();
+  private final Map<Long, Long> chains = new HashMap<>();
+  private final Map<Long, SimulatedBatch> newest = new HashMap<>();
+  private long end;
+  private long deletedTo;
+
+  /** The highest high watermark that ever was. */
+  long end() {
+    return end;
+  }
+
+  /** A leader has deleted the records before that offset. */
+  void deletedTo(long offset) {
+    deletedTo = Math.max(deletedTo, offset);
+  }
+
+  boolean isDeleted(long offset) {
+    return offset < deletedTo;
+  }
+
+  /** No log of a replica that is counted on may start behind this offset. */
+  long deletedTo() {
+    return deletedTo;
+  }
+
+  /**
+   * An unclean leader begins: its log is the partition's from now on. What it shares with the old
+   * one stays committed, and what was deleted of that stays deleted.
+   *
+   * @return where the old log and the new one part
+   */
+  long restart(SimulatedLog log) {
+    long start = log.state().startOffset();
+    long common = start;
+    int index = log.indexOf(start);
+    for (int i = indexOf(start); i < committed.size() && index < log.batches().size(); i++) {
+      SimulatedBatch batch = log.batches().get(index++);
+      if (!batch.isSame(committed.get(i))) {
+        break;
+      }
+      common = batch.end();
+    }
+    if (end < start) {
+      committed.clear();
+    }
+    end = Math.max(start, Math.min(end, common));
+    while (!committed.isEmpty() && committed.get(committed.size() - 1).end() > end) {
+      committed.remove(committed.size() - 1);
+    }
+    newest.clear();
+    deletedTo = Math.max(start, Math.min(deletedTo, end));
+    return end;
+  }
+
+  boolean isAnyDeleted() {
+    return deletedTo > 0;
+  }
+
+  List<SimulatedBatch> committed() {
+    return committed;
+  }
+
+  /** Takes what this log holds up to there as committed. */
+  void commit(SimulatedLog log, long highWatermark) {
+    verify(log, end, "1", log.partition());
+    for (int index = log.indexOf(end); index < log.batches().size(); index++) {
+      SimulatedBatch batch = log.batches().get(index);
+      if (batch.end() > highWatermark) {
+        break;
+      }
+      if (batch.base() > end) {
+        throw new Violation("3", "nothing is at offset " + end + ", and it is committed: " + log);
+      }
+      inOrder(batch);
+      committed.add(batch);
+      end = batch.end();
+    }
+    if (end < highWatermark) {
+      throw new Violation(
+          "7", "committed up to %d, but the log is %s".formatted(highWatermark, log));
+    }
+    log.verified = end;
+  }
+
+  private void inOrder(SimulatedBatch batch) {
+    if (batch.producerId() < 0 || batch.firstSequence() < 0) {
+      return;
+    }
+    long identity = batch.producerId() << 16 | batch.producerEpoch();
+    SimulatedBatch last = newest.put(identity, batch);
+    if (last == null || last.end() <= deletedTo) {
+      // Whoever never had the deleted records knows nothing of their producers.
+      return;
+    }
+    long expected = last.lastSequence() + 1;
+    if (batch.firstSequence() != expected) {
+      throw new Violation(
+          "14",
+          "producer %d wrote sequence %d at offset %d, where %d is next"
+              .formatted(batch.producerId(), batch.firstSequence(), batch.base(), expected));
+    }
+  }
+
+  /** The end of what was written in older epochs than this one. */
+  long endBefore(int epoch) {
+    int index = committed.size();
+    while (index > 0 && committed.get(index - 1).epoch() >= epoch) {
+      index--;
+    }
+    return index == 0 ? 0 : committed.get(index - 1).end();
+  }
+
+  /** The committed batch that holds the offset; null when there is none. */
+  SimulatedBatch at(long offset) {
+    int index = indexOf(offset);
+    return index < committed.size() && committed.get(index).base() <= offset
+        ? committed.get(index)
+        : null;
+  }
+
+  private int indexOf(long offset) {
+    int low = 0;
+    int high = committed.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (committed.get(middle).end() <= offset) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  /** The log has to hold what was committed below that offset, as far as its own start lets it. */
+  void verify(SimulatedLog log, long limit, String invariant, Object holder) {
+    long to = Math.min(limit, end);
+    long from = Math.max(log.verified, log.state().startOffset());
+    if (from >= to) {
+      return;
+    }
+    int index = log.indexOf(from);
+    for (int i = indexOf(from); i < committed.size() && committed.get(i).base() < to; i++) {
+      SimulatedBatch expected = committed.get(i);
+      SimulatedBatch found = index < log.batches().size() ? log.batches().get(index++) : null;
+      if (found == null || !found.isSame(expected)) {
+        throw new Violation(
+            invariant,
+            "%s holds %s where %s is committed; its log is %s"
+                .formatted(holder, found == null ? "nothing" : found, expected, log));
+      }
+    }
+    log.verified = to;
+  }
+
+  /** The same offset in the same epoch has the same log before it, wherever it is. */
+  void inspect(SimulatedLog log, Object holder) {
+    for (; log.inspected < log.batches().size(); log.inspected++) {
+      SimulatedBatch batch = log.batches().get(log.inspected);
+      if (batch.end() <= log.state().startOffset()) {
+        continue;
+      }
+      int known = log.state().epochs().epochAt(Math.max(batch.base(), log.state().startOffset()));
+      if (known != batch.epoch()) {
+        throw new Violation(
+            "12", "%s has %s, its epochs say %d: %s".formatted(holder, batch, known, log));
+      }
+      if (batch.chain() == 0) {
+        continue;
+      }
+      Long before = chains.putIfAbsent(batch.base() << 20 | batch.epoch(), batch.chain());
+      if (before != null && before != batch.chain()) {
+        throw new Violation(
+            "4", "%s has another log up to %s than others have".formatted(holder, batch));
+      }
+    }
+  }
+}

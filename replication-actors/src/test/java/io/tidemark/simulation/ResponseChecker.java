@@ -1,0 +1,170 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Holds what clients are told against what is true. */
+final class ResponseChecker {
+  private final Simulation sim;
+  private final Map<PartitionId, Map<Long, Long>> values = new HashMap<>();
+
+  ResponseChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** As the leader answers: it must be committed, or at least written, where it says. */
+  void produced(ReplicaShell by, ProduceRequest request, ProduceResponse response) {
+    PartitionWatch watch = sim.invariants.partition(by.partition);
+    if (response.error() != ErrorCode.NONE || request.acks() == Acks.NONE || !watch.isJoined(by)) {
+      return;
+    }
+    RecordBatch batch = RecordBatch.at(request.batches(), request.batches().position());
+    boolean all = request.acks() == Acks.ALL;
+    SimulatedBatch found =
+        all ? watch.ghost().at(response.baseOffset()) : by.log.at(response.baseOffset());
+    boolean holds =
+        found != null && found.base() == response.baseOffset() && found.crc() == batch.crc();
+    if (!holds) {
+      throw new Violation(
+          all ? "3" : "log",
+          "%s says that a batch is at offset %d with acks=%s, where %s is"
+              .formatted(
+                  by.node,
+                  response.baseOffset(),
+                  request.acks(),
+                  found == null ? "nothing" : found));
+    }
+    if (all) {
+      sim.faults.acknowledged(by);
+    }
+  }
+
+  /** What was committed when a replica was asked for the latest offset. */
+  record Latest(ReplicaShell asked, int leaderEpoch, boolean joined, long committed) {}
+
+  Latest asksLatest(ReplicaShell asked) {
+    PartitionWatch watch = sim.invariants.partition(asked.partition);
+    return new Latest(
+        asked, asked.core().leaderEpoch(), watch.isJoined(asked), watch.ghost().end());
+  }
+
+  /** Who starts at the latest offset gets nothing that was committed before it asked. */
+  void listed(Latest before, ListOffsetsRequest request, ListOffsetsResponse response) {
+    PartitionWatch watch = sim.invariants.partition(before.asked().partition);
+    if (response.error() == ErrorCode.NONE
+        && request.position() == ListOffsetsRequest.Position.LATEST
+        && before.joined()
+        && watch.holdsSince(before.leaderEpoch())
+        && response.offset() < before.committed()) {
+      throw new Violation(
+          "8",
+          "%s says that offset %d is the latest, but all up to %d was committed before"
+              .formatted(before.asked().node, response.offset(), before.committed()));
+    }
+  }
+
+  void fetched(ReplicaShell by, FetchRequest request, FetchResponse response) {
+    PartitionWatch watch = sim.invariants.partition(by.partition);
+    if (response.error() == ErrorCode.NONE) {
+      if (response.lastStableOffset() > response.highWatermark()) {
+        throw new Violation("7", "last stable offset above the high watermark: " + response);
+      }
+      return;
+    }
+    PartitionState state = watch.state();
+    boolean current =
+        state != null
+            && by.core().isLeader()
+            && state.leader() == by.node.id
+            && state.leaderEpoch() == by.core().leaderEpoch();
+    if (response.error() == ErrorCode.OFFSET_OUT_OF_RANGE
+        && current
+        && watch.isJoined(by)
+        && request.fetchOffset() >= by.log.state().startOffset()
+        && request.fetchOffset() <= watch.ghost().end()) {
+      throw new Violation(
+          "8",
+          "%s leads and does not know offset %d, which is committed"
+              .formatted(by.node, request.fetchOffset()));
+    }
+  }
+
+  /**
+   * A reader sees what is committed, and nothing twice or out of order. What it read before is a
+   * part of the same log, or it was told that an unclean leader has another one (KIP-320).
+   *
+   * @param lastEpoch of the record before the expected offset; −1 when it has read none, or when
+   *     the replica that answered cannot compare it
+   */
+  void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
+    PartitionWatch watch = sim.invariants.partition(id);
+    SimulatedBatch before = lastEpoch < 0 ? null : watch.ghost().at(expected - 1);
+    // The reader's epoch may be newer: it was told of one that wrote nothing.
+    if (before != null && before.epoch() > lastEpoch) {
+      throw new Violation(
+          "8",
+          "a reader goes on at offset %d behind a record of epoch %d, where %s is committed"
+              .formatted(expected, lastEpoch, before));
+    }
+    SimulatedBatch known = watch.ghost().at(batch.baseOffset());
+    boolean same =
+        known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
+    if (!same || batch.baseOffset() > expected) {
+      throw new Violation(
+          "8",
+          "a reader at offset %d got the batch at %d of epoch %d, where %s is committed"
+              .formatted(
+                  expected,
+                  batch.baseOffset(),
+                  batch.leaderEpoch(),
+                  known == null ? "nothing" : known));
+    }
+  }
+
+  void outOfOrder(PartitionId id, int producer, long before, long offset) {
+    PartitionWatch watch = sim.invariants.partition(id);
+    if (!watch.wasUnclean() && !watch.ghost().isAnyDeleted()) {
+      throw new Violation(
+          "14", "producer %d was told offset %d after %d".formatted(producer, offset, before));
+    }
+  }
+
+  /** Each record that was acknowledged is where its producer was told. */
+  void check(ProducerClient.Receipt receipt) {
+    PartitionWatch watch = sim.invariants.partition(receipt.partition());
+    if (!watch.holdsSince(receipt.leaderEpoch())) {
+      return;
+    }
+    Long value =
+        values
+            .computeIfAbsent(receipt.partition(), id -> valuesOf(watch.ghost()))
+            .get(receipt.offset());
+    if (value == null || value != receipt.value()) {
+      throw new Violation("3", "%s was acknowledged, but there is %s".formatted(receipt, value));
+    }
+  }
+
+  private static Map<Long, Long> valuesOf(LogOracle ghost) {
+    Map<Long, Long> values = new HashMap<>();
+    for (SimulatedBatch batch : ghost.committed()) {
+      for (Record record : batch.batch().records()) {
+        if (record.value().remaining() == Long.BYTES) {
+          values.put(record.offset(), record.value().getLong(record.value().position()));
+        }
+      }
+    }
+    return values;
+  }
+}

@@ -1,0 +1,244 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.AbortedIndex;
+import io.tidemark.log.LogState;
+import io.tidemark.log.Transactions;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TransactionRequest.EndTransaction;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.protocol.WriteMarkerRequest;
+import io.tidemark.record.Compression;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.record.TransactionMarker;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.ReplicaInput.Asked;
+import io.tidemark.replication.ReplicaEffect;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Mistakes in the rules of transactions. */
+final class TransactionMutants {
+  private TransactionMutants() {}
+
+  /** Changes the requests that replicas get. */
+  private abstract static class OtherRequests extends Rules {
+    abstract ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request);
+
+    @Override
+    void input(ReplicaShell replica, ReplicaInput input) {
+      replica.step(
+          input instanceof Asked ask
+              ? new Asked(
+                  ask.token(), instead(replica, ask.request()), ask.internal(), ask.wallClockMs())
+              : input);
+    }
+  }
+
+  private static WriteMarkerRequest with(
+      WriteMarkerRequest request, boolean commit, int coordinatorEpoch) {
+    return new WriteMarkerRequest(
+        request.partition(),
+        new TransactionMarker(
+            request.marker().producerId(),
+            request.marker().producerEpoch(),
+            commit,
+            coordinatorEpoch),
+        request.legacy());
+  }
+
+  private static LogState with(LogState log, AbortedIndex aborted) {
+    Transactions t = log.transactions();
+    return log.with(new Transactions(t.open(), t.markers(), t.recent(), t.undoableFrom(), aborted));
+  }
+
+  static final class OldCoordinatorBelieved extends OtherRequests {
+    @Override
+    ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request) {
+      return request instanceof WriteMarkerRequest it
+          ? with(it, it.marker().commit(), Integer.MAX_VALUE)
+          : request;
+    }
+  }
+
+  static final class StableAtAppend extends Rules {
+    @Override
+    LogState reported(LogState log) {
+      Transactions t = log.transactions();
+      return log.with(
+          new Transactions(t.open(), t.markers(), List.of(), t.undoableFrom(), t.aborted()));
+    }
+  }
+
+  static final class MarkerConfirmedAtAppend extends Rules {
+    private boolean inside;
+
+    @Override
+    void input(ReplicaShell replica, ReplicaInput input) {
+      if (!inside
+          && replica.core().isLeader()
+          && input instanceof Asked ask
+          && ask.request() instanceof WriteMarkerRequest marker) {
+        inside = true;
+        replica.asked(marker, ignored -> {});
+        inside = false;
+        replica.perform(
+            new ReplicaEffect.Answer(
+                ask.token(),
+                new ProduceResponse(
+                    ErrorCode.NONE,
+                    replica.core().log().endOffset(),
+                    0,
+                    CurrentLeader.UNKNOWN,
+                    "")));
+      } else {
+        replica.step(input);
+      }
+    }
+  }
+
+  static final class NoEpochBump extends OtherRequests {
+    @Override
+    ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request) {
+      if (request instanceof CoordinatorRequest it && it.body() instanceof EndTransaction end) {
+        TransactionalProducer p = end.producer();
+        return new CoordinatorRequest(
+            it.partition(),
+            new EndTransaction(
+                new TransactionalProducer(p.transactionalId(), p.producerId(), p.epoch(), true),
+                end.commit()));
+      }
+      return request;
+    }
+  }
+
+  /** A batch joins its producer's open transaction, whatever the epoch of that one. */
+  static final class OlderTransactionJoined extends OtherRequests {
+    @Override
+    ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request) {
+      if (!(request instanceof ProduceRequest it)
+          || it.transaction() == null
+          || !replica.core().isLeader()) {
+        return request;
+      }
+      long id = it.transaction().producerId();
+      short open = replica.core().log().transactions().openOf(id).producerEpoch();
+      if (open < 0 || open >= it.transaction().epoch()) {
+        return request;
+      }
+      var known = replica.core().log().producers().asMap().get(id);
+      RecordBatchBuilder batch =
+          new RecordBatchBuilder(Compression.NONE, 128)
+              .producer(id, open, known.get(known.size() - 1).lastSequence() + 1);
+      RecordBatch.at(it.batches(), 0)
+          .records()
+          .forEach(r -> batch.append(r.timestamp(), null, r.value(), List.of()));
+      return new ProduceRequest(
+          it.partition(),
+          -1,
+          it.acks(),
+          batch.buildTransactional(),
+          new TransactionalProducer(it.transaction().transactionalId(), id, open, false));
+    }
+  }
+
+  static final class OffsetsBeforeMarker extends Rules {
+    @Override
+    void coordinate(
+        CoordinatorRuntimeShell coordinators, Request<?> request, Consumer<Response> answer) {
+      coordinators.take(
+          request,
+          response -> {
+            if (request instanceof GroupRequest.CommitInTransaction it) {
+              TransactionMarker early =
+                  new TransactionMarker(
+                      it.producer().producerId(), Short.MAX_VALUE, true, Integer.MAX_VALUE);
+              coordinators.ask(
+                  new WriteMarkerRequest(PartitionId.METADATA, early, false), ignored -> {});
+            }
+            answer.accept(response);
+          });
+    }
+  }
+
+  static final class AbortedIndexNotTruncated extends Rules {
+    @Override
+    void input(ReplicaShell replica, ReplicaInput input) {
+      LogState before = replica.core().log();
+      replica.step(
+          input instanceof ReplicaInput.LogPersisted it && it.log().endOffset() < before.endOffset()
+              ? new ReplicaInput.LogPersisted(with(it.log(), before.transactions().aborted()))
+              : input);
+    }
+  }
+
+  static final class AbortedIndexNotRecovered extends Rules {
+    @Override
+    void input(ReplicaShell replica, ReplicaInput input) {
+      replica.step(
+          input instanceof ReplicaInput.LogRecovered it
+              ? new ReplicaInput.LogRecovered(with(it.log(), AbortedIndex.EMPTY))
+              : input);
+    }
+  }
+
+  /** The leader asks the coordinator, but does not wait for its answer. */
+  static final class FirstWriteUnverified extends Rules {
+    @Override
+    void effect(ReplicaShell replica, ReplicaEffect effect) {
+      if (effect instanceof ReplicaEffect.Verify verify) {
+        replica.verified(verify, new TransactionResponse.Accepted(ErrorCode.NONE, 0, (short) 0, 0));
+      }
+      replica.perform(effect);
+    }
+  }
+
+  /** Markers that are still missing after the time-out say "abort". */
+  static final class PreparedTimesOut extends OtherRequests {
+    private final Map<Long, Long> since = new HashMap<>();
+
+    @Override
+    ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request) {
+      long now = replica.node.sim.now;
+      return request instanceof WriteMarkerRequest it
+              && now
+                      - since.computeIfAbsent(
+                          it.marker().producerId() << 16 | it.marker().producerEpoch(), key -> now)
+                  > Copier.TIMEOUT_MS * MS
+          ? with(it, false, it.marker().coordinatorEpoch())
+          : request;
+    }
+  }
+
+  /** The log has room for one producer's transaction. */
+  static final class OpenTransactionForgotten extends Rules {
+    @Override
+    LogState reported(LogState log) {
+      Transactions t = log.transactions();
+      return t.open().size() < 2
+          ? log
+          : log.with(
+              new Transactions(
+                  t.open().minus(Collections.min(t.open().keySet())),
+                  t.markers(),
+                  t.recent(),
+                  t.undoableFrom(),
+                  t.aborted()));
+    }
+  }
+}

@@ -1,0 +1,200 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.AddVoter;
+import io.tidemark.protocol.ControllerRequest.RemoveVoter;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.protocol.QuorumMessage.EndQuorumEpoch;
+import io.tidemark.protocol.QuorumMessage.VoteResponse;
+import io.tidemark.quorum.QuorumInput;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Voters that come, go and lose their disks, and what else happens to the controller quorum. */
+final class VoterFaultInjector {
+  /** A leader takes a voter for a living one for a while after its last fetch. */
+  private static final long NOTICED = 500 * MS;
+
+  private final Simulation sim;
+  private long lostVoterSeen = -NOTICED;
+  private long snapshotsFailUntil;
+
+  VoterFaultInjector(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /**
+   * Whether every set of voters that may count keeps a majority with whole disks. No quorum bears
+   * more.
+   */
+  boolean mayWipe(Node lost) {
+    for (Node node : sim.nodes()) {
+      LogState log = node.metadata().state();
+      boolean forms = log.voters().isEmpty() && node.id <= sim.shape.voters();
+      if (forms && lost.id <= sim.shape.voters()) {
+        return false;
+      }
+      Stream<List<Voter>> sets =
+          Stream.of(
+              log.voters(),
+              node.metadata().stateWithInFlight().voters(),
+              log.quorum().voterSets().below(log.highWatermark()),
+              node.isUp() ? node.quorum().core().voters() : log.voters());
+      if (!sets.allMatch(set -> set.isEmpty() || keepsMajority(set, lost))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean keepsMajority(List<Voter> set, Node lost) {
+    long whole =
+        set.stream()
+            .filter(voter -> voter.id() != lost.id)
+            .filter(voter -> sim.node(voter.id()).directory().equals(voter.directoryId()))
+            .count();
+    return whole > set.size() / 2;
+  }
+
+  /** A disk is lost, or a message arrives that was sent before. */
+  void lostVoterSeen() {
+    lostVoterSeen = sim.now;
+  }
+
+  /** Whether no leader can count on a voter whose disk is gone, without a way to know that. */
+  boolean mayChangeVoters() {
+    return sim.now - lostVoterSeen > NOTICED;
+  }
+
+  /**
+   * Also late in the healing: a member that fetches a snapshot byte by byte never finishes while
+   * its leader makes several new ones a second.
+   */
+  boolean snapshotFails() {
+    boolean isLate =
+        sim.faults.isHealed() && sim.now - sim.faults.healedAt() > Simulation.TIMEOUT / 2;
+    return isLate || snapshotsFailUntil > sim.now;
+  }
+
+  void failSnapshots(long nanos) {
+    snapshotsFailUntil = sim.now + nanos;
+  }
+
+  /** A voter goes, or another node becomes one; at times after some voter has lost its disk. */
+  boolean change(Faults faults, SeededRandom salt) {
+    Node controller = controller();
+    if (controller == null) {
+      return false;
+    }
+    Node changed = salt.oneOf(sim.nodes());
+    Node lost = salt.oneOf(sim.nodes());
+    if (salt.happens(0.3) && lost != controller && lost != changed && mayWipe(lost)) {
+      faults.crash(lost, true, salt);
+      lost.wipe();
+      faults.restartAfter(lost, salt.below(300 * MS));
+    }
+    sim.scheduler.add(
+        sim.now + (mayChangeVoters() ? 0 : NOTICED + 50 * MS),
+        Kind.FAULT,
+        changed.id,
+        "the voters change",
+        () -> ask(votes(changed) ? new RemoveVoter(changed.id) : new AddVoter(changed.id)));
+    return true;
+  }
+
+  private void ask(ControllerRequest change) {
+    if (!sim.faults.isHealed()) {
+      sim.clients.askController(change, answer -> {});
+    }
+  }
+
+  private boolean votes(Node node) {
+    Node controller = controller();
+    return controller != null
+        && controller.quorum().core().voters().stream().anyMatch(it -> it.id() == node.id);
+  }
+
+  /**
+   * One of two voters, which leads, removes itself, and is cut off or crashes before the other has
+   * that record. Other voters are removed first.
+   */
+  boolean removeController(Faults faults, SeededRandom salt) {
+    Node controller = controller();
+    if (controller == null || !mayChangeVoters()) {
+      return false;
+    }
+    List<Voter> voters = controller.quorum().core().voters();
+    if (voters.size() > 2) {
+      List<Voter> others = voters.stream().filter(it -> it.id() != controller.id).toList();
+      ask(new RemoveVoter(salt.oneOf(others).id()));
+      sim.scheduler.add(
+          sim.now + 100 * MS,
+          Kind.FAULT,
+          controller.id,
+          "the controller is removed",
+          () -> {
+            if (!faults.isHealed()) {
+              removeController(faults, salt);
+            }
+          });
+      return true;
+    }
+    controller.quorum().asked(new RemoveVoter(controller.id), answer -> {});
+    sim.network.isolate(controller.id, (50 + salt.below(600)) * MS);
+    if (salt.happens(0.5)) {
+      controller.after(
+          3 * MS,
+          Kind.FAULT,
+          "crash",
+          () -> {
+            faults.crash(controller, false, salt);
+            faults.restartAfter(controller, salt.below(500 * MS));
+          });
+    }
+    sim.coverage.count("controller-removed-itself");
+    return true;
+  }
+
+  /** A message that no member has sent, of an epoch that no election has reached. */
+  boolean strayMessage(SeededRandom salt) {
+    Node to = salt.oneOf(sim.nodes());
+    if (!to.isUp()) {
+      return false;
+    }
+    int epoch = Integer.MAX_VALUE - salt.below(3);
+    int from = salt.oneOf(sim.nodes()).id;
+    to.quorum()
+        .give(
+            switch (salt.below(4)) {
+              case 0 ->
+                  new QuorumInput.Answered(
+                      salt.below(100),
+                      FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, from, epoch));
+              case 1 ->
+                  new QuorumInput.BeginArrived(new BeginQuorumEpoch(epoch, from, to.directory()));
+              case 2 ->
+                  new QuorumInput.EndArrived(
+                      new EndQuorumEpoch(epoch, from, to.directory(), List.of()));
+              default ->
+                  new QuorumInput.VoteAnswered(
+                      new VoteResponse(ErrorCode.NONE, from, epoch, from, false, true));
+            });
+    return true;
+  }
+
+  private Node controller() {
+    for (Node node : sim.nodes()) {
+      if (node.isUp() && node.quorum().isActive()) {
+        return node;
+      }
+    }
+    return null;
+  }
+}
