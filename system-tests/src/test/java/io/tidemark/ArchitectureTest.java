@@ -314,7 +314,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void packages_know_only_what_is_below_them() {
+  void packages_depend_only_on_lower_layers() {
     Set<String> upward =
         classes.stream()
             .flatMap(origin -> origin.getDirectDependenciesFromSelf().stream())
@@ -334,14 +334,14 @@ class ArchitectureTest {
   }
 
   @Test
-  void every_package_has_its_place() {
+  void every_package_belongs_to_a_layer() {
     Set<String> found = classes.stream().map(ArchitectureTest::packageOf).collect(toSet());
 
     assertEquals(ARROWS.keySet(), found);
   }
 
   @Test
-  void records_messages_and_votes_know_no_akka() {
+  void records_messages_and_votes_do_not_depend_on_akka() {
     Set<String> found =
         classes.stream()
             .filter(it -> WITHOUT_AKKA.contains(packageOf(it)))
@@ -363,7 +363,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void cores_do_not_know_the_actors_around_them() {
+  void cores_do_not_depend_on_their_actors() {
     Set<String> actors =
         EXEMPT.keySet().stream()
             .filter(name -> EXEMPT.get(name).endsWith("'s actor"))
@@ -394,7 +394,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void a_use_of_the_clock_of_threads_and_of_chance_is_found() {
+  void the_check_detects_use_of_clocks_threads_and_randomness() {
     JavaClass shell = classes.get(ROOT + "controller.ControllerReplica");
 
     assertTrue(Impurity.AKKA.in(shell).findAny().isPresent());

@@ -61,7 +61,7 @@ class DispatchTest {
           .importPackages("io.tidemark");
 
   @Test
-  void whoever_tells_the_kinds_of_a_sealed_type_apart_knows_all_of_them() {
+  void every_dispatch_on_a_sealed_type_covers_all_subtypes() {
     Set<Class<?>> sealed =
         classes.stream()
             .filter(JavaClass::isInterface)

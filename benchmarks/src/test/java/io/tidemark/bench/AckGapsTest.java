@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class AckGapsTest {
 
   @Test
-  void the_longest_gap_of_any_partition_counts_also_one_that_is_open() {
+  void the_longest_gap_of_any_partition_includes_open_gaps() {
     AckGaps gaps = new AckGaps(2, 100);
 
     gaps.acknowledged(0, 110);
@@ -22,7 +22,7 @@ class AckGapsTest {
   }
 
   @Test
-  void a_new_beginning_forgets_old_gaps_but_not_the_start_of_an_open_one() {
+  void a_reset_drops_old_gaps_but_keeps_the_start_of_an_open_one() {
     AckGaps gaps = new AckGaps(1, 0);
     gaps.acknowledged(0, 500);
 
@@ -35,7 +35,7 @@ class AckGapsTest {
   }
 
   @Test
-  void what_was_acknowledged_and_not_seen_again_is_missing() {
+  void an_acknowledged_record_that_is_not_read_back_counts_as_missing() {
     NumberedTally tally = new NumberedTally(2, 0);
     for (long number : new long[] {0, 1, 2, 5}) {
       tally.acknowledged(number, 10, 20);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class MeasuringTest {
 
   @Test
-  void cpu_time_is_read_and_what_others_took_is_the_rest() {
+  void cpu_time_is_parsed_and_the_remainder_is_attributed_to_other_processes() {
     CpuTime before = CpuTime.parse("cpu  100 0 100 700 100 0 0 0 0 0\ncpu0 1 2 3");
     CpuTime after = CpuTime.parse("cpu  300 100 200 1000 200 50 50 100 0 0\ncpu0 1 2 3");
 
@@ -23,7 +23,7 @@ class MeasuringTest {
   }
 
   @Test
-  void without_cpu_time_nothing_is_known_of_others() {
+  void without_cpu_time_the_load_of_other_processes_is_unknown() {
     for (String stat : List.of("", "intr 1 2 3 4 5 6 7 8 9", "cpu 1 2")) {
       assertEquals(CpuTime.UNKNOWN, CpuTime.parse(stat));
     }
@@ -40,7 +40,7 @@ class MeasuringTest {
   }
 
   @Test
-  void the_median_second_is_one_of_them() {
+  void the_median_is_one_of_the_measured_values() {
     assertEquals(3, Window.median(new double[] {9, 3, 1}));
     assertEquals(3, Window.median(new double[] {9, 4, 3, 1}));
     assertEquals(7, Window.median(new double[] {7}));
@@ -64,7 +64,7 @@ class MeasuringTest {
   }
 
   @Test
-  void a_record_of_an_open_loop_has_its_own_time_whatever_came_before() throws Exception {
+  void an_open_loop_schedules_each_record_independently_of_earlier_delays() throws Exception {
     long start = System.nanoTime() - 1_000_000_000;
     SendSchedule pace = SendSchedule.atRate(new InFlightLimit(1_000, 100), 1_000, start);
 
@@ -74,7 +74,7 @@ class MeasuringTest {
   }
 
   @Test
-  void what_has_no_room_is_skipped_by_an_open_loop() throws Exception {
+  void an_open_loop_skips_records_when_the_buffer_is_full() throws Exception {
     InFlightLimit room = new InFlightLimit(400, 100);
     SendSchedule pace = SendSchedule.atRate(room, 1_000, System.nanoTime());
 

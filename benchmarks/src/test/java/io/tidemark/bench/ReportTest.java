@@ -56,7 +56,7 @@ class ReportTest {
   }
 
   @Test
-  void what_is_not_known_is_no_number() throws Exception {
+  void an_unknown_value_is_not_shown_as_a_number() throws Exception {
     Report report = reportOf(Double.NaN);
 
     assertTrue(lines(report).anyMatch(line -> line.matches("records/s +unknown")));
@@ -64,7 +64,7 @@ class ReportTest {
   }
 
   @Test
-  void a_fault_of_any_run_is_told_and_is_not_ok() throws Exception {
+  void a_fault_in_any_run_is_reported_and_fails_the_result() throws Exception {
     Report report = reportOf(1, 2);
     report.runs().get(1).faultIf(false, "nothing").faultIf(true, "2 records are lost");
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ClientFrameTest {
 
   @Test
-  void a_record_that_the_clients_own_transport_does_not_take_is_refused_at_once() {
+  void a_record_too_large_for_the_client_transport_is_rejected_at_once() {
     String akkasOwn =
         """
         tidemark.data-connections = off

@@ -62,7 +62,7 @@ class CommitterTest {
   }
 
   @Test
-  void what_comes_while_a_commit_is_under_way_is_committed_at_once() throws Exception {
+  void offsets_that_arrive_during_a_commit_are_committed_right_after_it() throws Exception {
     var stream =
         Source.range(0, 104)
             .map(offset -> read(0, offset))

@@ -58,7 +58,7 @@ class ConsumerSettingsTest {
   }
 
   @Test
-  void each_method_changes_what_it_names() {
+  void each_method_changes_only_its_own_setting() {
     ConsumerSettings<String, String> changed =
         settings("")
             .withGroupId("billing")
@@ -102,14 +102,14 @@ class ConsumerSettingsTest {
         "heartbeat-interval = 6 s    | tidemark.consumer.heartbeat-interval is 6000 ms; allowed: 50"
             + " ms to 5000 ms",
       })
-  void what_is_not_allowed_is_told_with_what_is(String setting, String message) {
+  void an_invalid_value_is_reported_with_the_allowed_values(String setting, String message) {
     assertEquals(
         message,
         assertThrows(IllegalArgumentException.class, () -> settings(setting)).getMessage());
   }
 
   @Test
-  void null_is_told_with_the_name_of_what_it_was_given_for() {
+  void a_null_argument_is_reported_with_its_name() {
     Map<String, UnaryOperator<ConsumerSettings<String, String>>> setters =
         Map.of(
             "group-id", it -> it.withGroupId(null),

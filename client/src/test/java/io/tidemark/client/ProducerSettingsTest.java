@@ -42,7 +42,7 @@ class ProducerSettingsTest {
   }
 
   @Test
-  void each_method_changes_what_it_names() {
+  void each_method_changes_only_its_own_setting() {
     ProducerSettings<String, String> changed =
         DEFAULT
             .withAcks(Acks.LEADER)
@@ -91,7 +91,8 @@ class ProducerSettingsTest {
         "parallelism = 0 | tidemark.producer.parallelism is 0; allowed: 1 to 1000000",
         "parallelism = null | tidemark.producer.parallelism is nothing; allowed: 1 to 1000000"
       })
-  void a_wrong_value_is_told_with_its_path_and_what_is_allowed(String change, String message) {
+  void an_invalid_value_is_reported_with_its_path_and_the_allowed_values(
+      String change, String message) {
     assertEquals(
         message, assertThrows(IllegalArgumentException.class, () -> settings(change)).getMessage());
   }
@@ -101,7 +102,7 @@ class ProducerSettingsTest {
   }
 
   @Test
-  void null_is_told_with_the_name_of_what_it_was_given_for() {
+  void a_null_argument_is_reported_with_its_name() {
     assertNamed("linger", () -> DEFAULT.withLinger(null));
     assertNamed("compression", () -> DEFAULT.withCompression(null));
     assertNamed("delivery-timeout", () -> DEFAULT.withDeliveryTimeout(null));

@@ -98,7 +98,8 @@ class ProducerTest {
   }
 
   @Test
-  void a_record_is_written_with_key_headers_and_time_and_its_sender_told_where() throws Exception {
+  void a_record_is_written_with_key_headers_and_timestamp_and_the_sender_gets_its_offset()
+      throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     ProducerRecord<String, String> record =
         new ProducerRecord<>("orders", 0, 17, "customer", "tea", List.of());
@@ -117,7 +118,8 @@ class ProducerTest {
   }
 
   @Test
-  void a_lone_record_leaves_after_its_linger_whatever_the_ticks_of_the_system() throws Exception {
+  void a_single_record_is_sent_after_its_linger_time_regardless_of_scheduler_ticks()
+      throws Exception {
     // Nothing else can send it, as the system's own timers come after the test's patience.
     ActorTestKit slow = ActorTestKit.create("slow", FakeBroker.config(SLOW_TICKS));
     try {
@@ -136,7 +138,8 @@ class ProducerTest {
   }
 
   @Test
-  void a_callback_is_told_once_of_each_record_and_what_it_throws_harms_nobody() throws Exception {
+  void a_callback_is_called_once_per_record_and_its_exceptions_affect_no_other_record()
+      throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     List<Long> offsets = new CopyOnWriteArrayList<>();
     for (int i = 0; i < 100; i++) {
@@ -160,7 +163,7 @@ class ProducerTest {
   }
 
   @Test
-  void callbacks_may_send_again_what_was_refused_until_there_is_room() throws Exception {
+  void callbacks_can_resend_rejected_records_until_the_buffer_has_room() throws Exception {
     broker.hold();
     Producer<String, String> producer = Producer.create(small());
     int records = 200;
@@ -191,7 +194,7 @@ class ProducerTest {
   }
 
   @Test
-  void the_groups_offsets_are_not_for_producers() throws Exception {
+  void producers_cannot_write_to_the_group_offsets_topic() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
 
     ProducerFailure failure =
@@ -204,8 +207,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_flow_passes_on_what_was_written_in_its_order_with_what_travels_beside_it()
-      throws Exception {
+  void a_flow_emits_results_in_order_with_their_pass_through_values() throws Exception {
     List<ProducerMessage.Result<String, String, Integer>> results =
         get(
             Source.range(0, 99)
@@ -288,7 +290,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_record_that_is_refused_fails_the_stream_and_tells_which_and_why() {
+  void a_rejected_record_fails_the_stream_with_the_record_and_the_reason() {
     CompletionStage<?> done =
         Source.from(List.of("tea", "x".repeat(5_000)))
             .map(ProducerTest::record)
@@ -302,7 +304,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_stream_that_resumes_goes_on_without_what_failed() throws Exception {
+  void a_resuming_stream_skips_the_failed_record() throws Exception {
     List<Throwable> failures = new ArrayList<>();
     var supervised =
         ActorAttributes.withSupervisionStrategy(
@@ -326,7 +328,7 @@ class ProducerTest {
   }
 
   @Test
-  void what_cannot_be_serialized_fails_as_a_stage_does_and_nothing_is_thrown() throws Exception {
+  void a_serialization_error_fails_the_completion_stage_instead_of_throwing() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
 
     SerializationFailure failure =
@@ -339,7 +341,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_name_that_no_topic_can_have_is_refused_at_once_and_holds_nothing_up() throws Exception {
+  void an_invalid_topic_name_is_rejected_at_once_and_blocks_nothing() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
 
     ProducerFailure failure =
@@ -351,7 +353,7 @@ class ProducerTest {
   }
 
   @Test
-  void closing_waits_for_what_was_sent_and_refuses_what_comes_later() throws Exception {
+  void close_waits_for_pending_sends_and_rejects_later_ones() throws Exception {
     Producer<String, String> producer =
         Producer.create(settings.withLinger(Duration.ofSeconds(60)));
     broker.hold();
@@ -402,7 +404,7 @@ class ProducerTest {
   }
 
   @Test
-  void the_system_s_shutdown_waits_for_what_is_on_its_way() throws Exception {
+  void system_shutdown_waits_for_records_in_flight() throws Exception {
     Producer<String, String> producer =
         Producer.create(settings.withLinger(Duration.ofSeconds(60)));
     CompletionStage<RecordMetadata> written = producer.send(record("before"));
@@ -414,7 +416,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_system_that_ends_at_once_tells_that_the_outcome_is_open() throws Exception {
+  void an_abrupt_system_termination_reports_an_unknown_outcome() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     broker.hold();
     CompletionStage<RecordMetadata> sent = producer.send(record("before"));
@@ -427,7 +429,7 @@ class ProducerTest {
   }
 
   @Test
-  void a_stream_that_fails_still_writes_what_it_has_taken() {
+  void a_failed_stream_still_writes_the_records_it_accepted() {
     broker.hold();
     var stream =
         Source.<String>maybe()
@@ -445,7 +447,7 @@ class ProducerTest {
   }
 
   @Test
-  void an_actor_answers_each_command_and_writes_what_it_took_before_it_stopped() {
+  void an_actor_answers_each_command_and_writes_accepted_records_before_it_stops() {
     var actor =
         kit.spawn(ProducerBehavior.create(settings.withLinger(Duration.ofSeconds(60))), "orders");
     TestProbe<ProducerBehavior.Reply> replies = kit.createTestProbe();

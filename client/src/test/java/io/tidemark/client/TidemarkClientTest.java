@@ -117,7 +117,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_reader_of_a_missing_topic_fails_when_its_time_is_over() throws Exception {
+  void a_reader_of_a_missing_topic_fails_after_its_timeout() throws Exception {
     PartitionReader reader = get(client.reader("missing", 0));
 
     for (CompletionStage<?> asked :
@@ -135,7 +135,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_reader_of_a_replica_that_is_not_there_tells_who_has_one() throws Exception {
+  void a_reader_of_a_nonexistent_replica_reports_the_brokers_that_have_one() throws Exception {
     PartitionReader reader = get(client.replicaReader(TOPIC, 0, 9));
 
     assertMessageContains(failureOf(ReadFailure.class, reader.fetch(3)), "broker 9", "[1]");
@@ -144,7 +144,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_question_to_a_node_whose_broker_does_not_run_fails_before_its_time_is_over() {
+  void a_request_to_a_node_without_a_running_broker_fails_before_its_timeout() {
     ActorTestKit starting = ActorTestKit.create("client", FakeBroker.config(""));
     try {
       String address = "127.0.0.1:" + starting.system().address().getPort().orElseThrow();
@@ -163,7 +163,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_time_without_a_timestamp_fails_its_stage() throws Exception {
+  void an_instant_that_does_not_fit_a_timestamp_fails_its_completion_stage() throws Exception {
     PartitionReader reader = get(client.reader(TOPIC, 0));
 
     for (Instant time : List.of(Instant.MIN, Instant.MAX)) {
@@ -174,7 +174,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_leader_that_one_reader_knows_to_be_deposed_is_believed_by_no_other() throws Exception {
+  void all_readers_reject_a_leader_that_one_reader_found_deposed() throws Exception {
     TidemarkClient fresh = clientOf(broker.address());
     broker.leaderEpoch = 5;
     assertEquals(8, get(get(fresh.reader(TOPIC, 0)).latest()));
@@ -268,7 +268,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_closed_reader_fails_what_it_was_and_is_asked() throws Exception {
+  void a_closed_reader_fails_pending_and_new_requests() throws Exception {
     PartitionReader reader =
         get(
             client.retryingReader(
@@ -290,7 +290,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void that_nobody_answers_is_not_told_as_a_missing_topic() {
+  void unresponsive_brokers_are_not_reported_as_a_missing_topic() {
     TidemarkClient lonely = clientOf(UNREACHABLE_ADDRESS);
 
     TopicFailure described = failureOf(TopicFailure.class, lonely.describeTopic(TOPIC));
@@ -309,7 +309,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_broker_that_has_just_started_is_passed_over_for_one_that_knows_the_cluster() {
+  void the_client_skips_a_just_started_broker_for_one_with_current_metadata() {
     TestProbe<TopicDescribed> requester = kit.createTestProbe();
     ClusterNodes nodes =
         new ClusterNodes(kit.system(), List.of(broker.address(), broker.address()));
@@ -321,7 +321,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_cluster_whose_brokers_have_all_just_started_is_not_believed_about_topics() {
+  void describing_a_topic_fails_while_all_brokers_are_still_starting() {
     broker.notReady.set(Integer.MAX_VALUE);
 
     TopicFailure failure = failureOf(TopicFailure.class, client.describeTopic(TOPIC));
@@ -330,7 +330,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void a_replica_that_is_not_described_is_told_with_its_broker() throws Exception {
+  void a_failure_to_describe_a_replica_names_its_broker() throws Exception {
     TopicDescription topic = get(client.describeTopic(TOPIC));
 
     assertMessageContains(
@@ -362,7 +362,7 @@ class TidemarkClientTest {
   }
 
   @Test
-  void what_the_controller_says_of_a_topic_names_it_once() {
+  void a_controller_error_names_the_topic_only_once() {
     broker.answering(
         message -> {
           if (message instanceof AskController ask) {

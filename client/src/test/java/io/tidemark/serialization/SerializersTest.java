@@ -44,7 +44,7 @@ class SerializersTest {
   }
 
   @Test
-  void bytes_buffers_and_texts_come_back_as_they_were() {
+  void bytes_buffers_and_strings_survive_a_round_trip() {
     byte[] bytes = {0, -1, 7};
     ByteBuffer middle = ByteBuffer.wrap(bytes).position(1).limit(2);
 
@@ -120,7 +120,7 @@ class SerializersTest {
   }
 
   @Test
-  void what_cannot_be_read_tells_topic_partition_offset_and_cause() {
+  void a_deserialization_error_names_topic_partition_offset_and_cause() {
     SerializationFailure failure = failureOf(Deserializer.json(Order.class), "no json");
 
     assertEquals(RecordPart.KEY, failure.part());
@@ -135,7 +135,7 @@ class SerializersTest {
   }
 
   @Test
-  void what_cannot_be_written_tells_the_topic() {
+  void a_serialization_error_names_the_topic() {
     SerializationFailure failure =
         assertThrows(
             SerializationFailure.class,

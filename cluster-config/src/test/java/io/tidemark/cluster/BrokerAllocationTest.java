@@ -61,7 +61,7 @@ class BrokerAllocationTest {
   }
 
   @Test
-  void a_brokers_replicas_are_placed_on_the_node_where_the_metadata_says_that_it_runs() {
+  void replicas_are_allocated_to_the_node_on_which_their_broker_is_registered() {
     joinCluster();
     image = withBroker(4, address);
 
@@ -69,7 +69,7 @@ class BrokerAllocationTest {
   }
 
   @Test
-  void the_replicas_of_an_earlier_run_of_the_broker_are_nowhere() {
+  void replicas_of_an_earlier_broker_incarnation_are_not_allocated() {
     joinCluster();
     image = withBroker(4, address);
 
@@ -77,14 +77,14 @@ class BrokerAllocationTest {
   }
 
   @Test
-  void a_broker_that_is_not_registered_has_its_replicas_nowhere() {
+  void replicas_of_an_unregistered_broker_are_not_allocated() {
     joinCluster();
 
     assertNowhere("4");
   }
 
   @Test
-  void a_broker_whose_node_has_no_region_has_its_replicas_nowhere() {
+  void replicas_are_not_allocated_to_a_node_without_a_shard_region() {
     joinCluster();
     image = withBroker(4, "127.0.0.1:1");
 
@@ -92,14 +92,14 @@ class BrokerAllocationTest {
   }
 
   @Test
-  void a_broker_whose_node_is_not_up_in_the_cluster_has_its_replicas_nowhere() {
+  void replicas_are_not_allocated_to_a_node_that_is_not_up() {
     image = withBroker(4, address);
 
     assertNowhere("4");
   }
 
   @Test
-  void a_shard_that_is_no_broker_fails_without_throwing() {
+  void allocating_a_shard_id_that_is_not_a_broker_id_fails_without_throwing() {
     CompletableFuture<ActorRef> allocated = allocate("four");
     CompletionException failure = assertThrows(CompletionException.class, allocated::join);
 
@@ -107,7 +107,7 @@ class BrokerAllocationTest {
   }
 
   @Test
-  void nothing_is_ever_moved() {
+  void rebalancing_never_moves_a_shard() {
     CompletionStage<Set<String>> moved =
         FutureConverters.asJava(allocation.rebalance(regions, Set.of()));
 

@@ -22,13 +22,13 @@ class ClusterChoiceTest {
   }
 
   @Test
-  void nobody_knows_where_to_go_without_a_leader() {
+  void a_node_waits_while_the_quorum_has_no_leader() {
     assertEquals(WAIT, choice.decide(alone(null, true), 0));
     assertEquals(List.of(), choice.toAsk(alone(null, true)));
   }
 
   @Test
-  void the_leader_forms_a_cluster_when_every_voter_is_in_none() {
+  void the_leader_forms_a_cluster_when_no_voter_has_joined_one() {
     assertEquals(WAIT, choice.decide(alone("a", true), 0));
     assertEquals(List.of("b", "c"), choice.toAsk(alone("a", true)));
     choice.answered("b", false, null, 1);
@@ -40,7 +40,7 @@ class ClusterChoiceTest {
   }
 
   @Test
-  void a_leader_that_the_quorum_has_not_followed_yet_forms_none() {
+  void a_leader_forms_no_cluster_before_the_quorum_follows_it() {
     choice.decide(alone("a", false), 0);
     choice.answered("b", false, null, 1);
     choice.answered("c", false, null, 1);
@@ -58,7 +58,7 @@ class ClusterChoiceTest {
   }
 
   @Test
-  void a_silent_voter_is_waited_for_and_then_taken_to_be_down() {
+  void a_silent_voter_is_considered_down_after_a_timeout() {
     choice.decide(alone("a", true), 0);
     long almost = ClusterChoice.SILENCE_NANOS - 1;
     choice.answered("b", false, null, almost);
@@ -68,14 +68,14 @@ class ClusterChoiceTest {
   }
 
   @Test
-  void without_most_voters_no_cluster_is_formed_however_long_they_are_silent() {
+  void no_cluster_is_formed_without_a_majority_of_voters() {
     choice.decide(alone("a", true), 0);
 
     assertEquals(WAIT, choice.decide(alone("a", true), 100 * ClusterChoice.SILENCE_NANOS));
   }
 
   @Test
-  void old_answers_and_answers_of_another_leader_s_time_do_not_count() {
+  void stale_responses_and_responses_from_before_a_leader_change_are_ignored() {
     choice.decide(alone("a", true), 0);
     choice.answered("b", false, null, 1);
     choice.answered("c", false, null, 1);
@@ -101,7 +101,7 @@ class ClusterChoiceTest {
   }
 
   @Test
-  void a_member_of_another_cluster_than_the_leader_s_starts_anew_after_a_while() {
+  void a_node_in_a_different_cluster_than_the_leader_restarts_after_a_delay() {
     choice.decide(in("b", "a#1"), 0);
     choice.answered("b", true, "b#1", 1);
     assertEquals(WAIT, choice.decide(in("b", "a#1"), 1));
@@ -113,7 +113,7 @@ class ClusterChoiceTest {
   }
 
   @Test
-  void a_difference_that_passes_is_no_reason_to_start_anew() {
+  void a_temporary_cluster_mismatch_causes_no_restart() {
     choice.decide(in("b", "a#1"), 0);
     choice.answered("b", true, "b#1", 1);
     choice.decide(in("b", "a#1"), 1);

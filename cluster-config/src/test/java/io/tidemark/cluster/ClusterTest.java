@@ -38,7 +38,7 @@ class ClusterTest {
   }
 
   @Test
-  void what_is_acknowledged_is_read_back_in_order() {
+  void acknowledged_records_are_read_back_in_order() {
     NumberedRecords records = cluster.createTopic(TOPIC, 3);
 
     await(records.write(3_000));
@@ -64,7 +64,7 @@ class ClusterTest {
   }
 
   @Test
-  void writes_go_on_while_a_node_is_stopped_and_it_is_in_sync_again_after_its_restart() {
+  void writes_continue_while_a_node_is_stopped_and_it_rejoins_the_isr_after_a_restart() {
     NumberedRecords records = cluster.createTopic(TOPIC, 3);
     int stopped = cluster.awaitWhole(TOPIC).partitions().get(0).leader();
 
@@ -82,7 +82,7 @@ class ClusterTest {
   }
 
   @Test
-  void a_client_beside_the_cluster_goes_on_when_all_nodes_are_restarted_one_after_the_other() {
+  void an_external_client_keeps_working_during_a_rolling_restart() {
     NumberedRecords records = cluster.createTopic(TOPIC, 3);
     await(records.write(300));
 
@@ -98,7 +98,7 @@ class ClusterTest {
   }
 
   @Test
-  void after_the_end_of_all_nodes_at_once_every_partition_leads_again_with_all_its_records() {
+  void every_partition_recovers_all_its_records_after_all_nodes_crash_at_once() {
     NumberedRecords records = cluster.createTopic(TOPIC, 3);
     await(records.write(300));
     CompletableFuture<Void> unfinished = records.write(3_000);

@@ -124,7 +124,7 @@ class ConfigurationDocTest {
   }
 
   @Test
-  void the_defaults_of_topics_are_those_of_a_topic_that_says_nothing() {
+  void the_configured_topic_defaults_equal_the_built_in_defaults() {
     Map<String, String> defaults = new TreeMap<>();
     ConfigFactory.parseFile(ROOT.resolve(REFERENCES.get(2)).toFile())
         .getConfig("tidemark.topic-defaults")

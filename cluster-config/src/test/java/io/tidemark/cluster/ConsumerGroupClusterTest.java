@@ -170,7 +170,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void a_group_goes_on_where_it_was_when_the_node_of_its_coordinator_is_stopped() {
+  void a_group_resumes_at_its_offsets_when_its_coordinator_node_is_stopped() {
     NumberedRecords records = cluster.createTopic(topic, PARTITIONS);
     Set<Integer> done = new ConcurrentSkipListSet<>();
     Worker first = new Worker(done);
@@ -304,7 +304,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void a_group_goes_on_behind_a_record_that_it_cannot_read_and_keeps_it_as_a_dead_letter() {
+  void a_group_skips_an_unreadable_record_and_keeps_it_as_a_dead_letter() {
     NumberedRecords records = cluster.createTopic(topic, 1);
     cluster.createTopic(topic + "-dead", 1);
     await(records.write(5));
@@ -339,7 +339,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void a_record_that_is_none_fails_its_stream_is_logged_and_is_skipped_by_one_that_resumes() {
+  void an_undeserializable_record_is_logged_and_fails_the_stream_unless_supervision_resumes() {
     NumberedRecords records = cluster.createTopic(topic, 1);
     await(records.write(5));
     var source =
@@ -368,7 +368,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void the_internal_topic_is_not_to_be_created_by_hand() {
+  void a_client_cannot_create_the_internal_topic() {
     CompletionException failure =
         assertThrows(
             CompletionException.class,
@@ -378,7 +378,7 @@ class ConsumerGroupClusterTest {
   }
 
   @Test
-  void a_member_hears_of_a_partition_before_it_has_a_record_of_it() {
+  void the_rebalance_listener_is_called_before_the_first_record_of_a_partition() {
     NumberedRecords records = cluster.createTopic(topic, 1);
     await(records.write(1));
     CountDownLatch read = new CountDownLatch(1);

@@ -37,7 +37,7 @@ class ControlledShutdownTest {
   }
 
   @Test
-  void a_node_that_notices_that_no_controller_is_left_does_not_wait_for_one() throws Exception {
+  void a_stopping_node_does_not_wait_for_a_controller_when_none_is_left() throws Exception {
     CompletableFuture<Done> waitsForController = controlledShutdown(new AtomicBoolean());
     AtomicBoolean isLast = new AtomicBoolean();
     CompletableFuture<Done> last = controlledShutdown(isLast);

@@ -46,7 +46,7 @@ class DocSnippetsTest {
 
   @ParameterizedTest
   @CsvSource({"embedding.md, 1", "getting-started.md, 3"})
-  void the_settings_of_a_page_are_those_of_nodes_that_could_start(String page, int nodes)
+  void the_settings_shown_in_the_docs_are_valid_node_configurations(String page, int nodes)
       throws IOException {
     List<String> blocks = blocks("hocon", page);
 

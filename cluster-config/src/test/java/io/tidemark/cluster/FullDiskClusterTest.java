@@ -89,7 +89,7 @@ class FullDiskClusterTest {
   }
 
   @Test
-  void deleting_records_empties_the_disk_and_producers_go_on() throws Exception {
+  void deleting_records_frees_a_full_disk_and_producers_continue() throws Exception {
     for (int i = 0; i < 40; i++) {
       await(send());
     }

@@ -49,7 +49,7 @@ class LivenessTest {
   }
 
   @Test
-  void the_end_of_a_peers_process_is_reported_with_its_incarnation() throws Exception {
+  void the_exit_of_a_peer_process_is_reported_with_its_incarnation() throws Exception {
     UUID incarnation = UUID.randomUUID();
     ServerSocket peer = listen(0);
     watcher.watch(Map.of(2, peerAt(incarnation, peer.getLocalPort())));
@@ -62,7 +62,7 @@ class LivenessTest {
   }
 
   @Test
-  void two_nodes_watch_each_other_and_the_one_that_stays_hears_of_the_others_end()
+  void two_nodes_watch_each_other_and_the_survivor_detects_the_exit_of_the_other()
       throws Exception {
     UUID incarnation = UUID.randomUUID();
     ActorTestKit other = startSystem();

@@ -27,7 +27,7 @@ class LostDiskClusterTest {
   @TempDir private Path dir;
 
   @Test
-  void it_gets_the_metadata_by_snapshot_and_leads_what_only_it_had_by_unclean_election()
+  void a_wiped_node_loads_a_metadata_snapshot_and_leads_its_unreplicated_partitions_uncleanly()
       throws IOException {
     try (LocalCluster cluster = new LocalCluster(dir, MANY_SNAPSHOTS)) {
       NumberedRecords records = cluster.createTopic("orders", 3);

@@ -19,7 +19,7 @@ class PreferredReadReplicaClusterTest {
   @TempDir private Path dir;
 
   @Test
-  void a_reader_is_served_in_its_own_rack_and_by_the_leader_when_that_replica_goes() {
+  void a_reader_fetches_from_its_own_rack_and_falls_back_to_the_leader_when_that_replica_stops() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic(TOPIC, 1);
       await(records.write(300));

@@ -114,7 +114,7 @@ class ReassignmentClusterTest {
   }
 
   @Test
-  void what_moved_away_from_a_node_that_was_down_is_deleted_when_it_is_back() {
+  void a_replica_reassigned_while_its_node_was_down_is_deleted_when_the_node_returns() {
     createWithTwoReplicas("payments");
     await(records.write(500));
     int down = before.get(1);

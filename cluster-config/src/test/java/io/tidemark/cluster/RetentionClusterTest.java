@@ -103,7 +103,7 @@ class RetentionClusterTest {
   }
 
   @Test
-  void deleted_records_are_gone_on_all_replicas_and_what_stays_is_found_by_its_time() {
+  void records_are_deleted_on_all_replicas_and_the_rest_is_found_by_timestamp() {
     cluster.createTopic(TOPIC, 1, Map.of());
     Instant before = Instant.now();
     writeLargeRecords();

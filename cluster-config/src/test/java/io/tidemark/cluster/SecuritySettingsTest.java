@@ -38,7 +38,8 @@ class SecuritySettingsTest {
         "127.0.0.1 | tidemark.ports.artery = 2551 | Artery does not use TLS",
         "127.0.0.1 | tidemark.ports.data = 70000 | 0 to 65535"
       })
-  void a_refusal_says_what_to_do_and_shows_no_secret(String host, String settings, String advice) {
+  void a_settings_error_says_how_to_fix_it_and_shows_no_secret(
+      String host, String settings, String advice) {
     String message =
         assertThrows(
                 IllegalArgumentException.class, () -> Tidemark.checkSettings(node(host, settings)))

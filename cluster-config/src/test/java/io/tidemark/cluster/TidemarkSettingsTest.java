@@ -23,7 +23,7 @@ class TidemarkSettingsTest {
       """;
 
   @Test
-  void the_defaults_are_complete_but_for_the_id_and_the_voters() {
+  void only_the_broker_id_and_the_voters_have_no_default() {
     TidemarkSettings settings = TidemarkSettings.from(config(""));
 
     assertEquals(7, settings.brokerId());
@@ -67,7 +67,7 @@ class TidemarkSettingsTest {
         "tidemark.replication.tail-cache | 1023KiB | 1047552 | 1048576 to 68719476736 bytes",
         "tidemark.replication.tail-cache | much | much | 1048576 to 68719476736 bytes",
       })
-  void a_wrong_value_is_told_with_its_path_and_what_is_allowed(
+  void an_invalid_value_is_reported_with_its_path_and_the_allowed_values(
       String path, String value, String expectedMessage, String allowed) {
     Config wrong = config(path + " = " + value);
 
@@ -85,7 +85,7 @@ class TidemarkSettingsTest {
         "retention-time = soon",
         "retention = 1"
       })
-  void a_wrong_default_for_topics_is_told_with_what_is_allowed(String setting) {
+  void an_invalid_topic_default_is_reported_with_the_allowed_values(String setting) {
     Config wrong = config("tidemark.topic-defaults." + setting);
 
     IllegalArgumentException failure =
@@ -104,7 +104,7 @@ class TidemarkSettingsTest {
         "tidemark.replication.replica-lag-time-max = 4s",
         "tidemark.controller.voters = [\"a:1\", \"b:2\"]"
       })
-  void what_is_rarely_meant_is_warned_of_by_its_path(String setting) {
+  void a_suspicious_setting_causes_a_warning_with_its_path(String setting) {
     List<String> warnings = TidemarkSettings.from(config(setting)).warnings();
 
     assertEquals(1, warnings.size());
@@ -119,7 +119,7 @@ class TidemarkSettingsTest {
   }
 
   @Test
-  void a_name_that_is_no_setting_is_told_before_anything_starts() {
+  void an_unknown_setting_is_reported_before_startup() {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,

@@ -25,7 +25,7 @@ class VoterClusterTest {
   @TempDir private Path dir;
 
   @Test
-  void the_controller_votes_no_more_and_then_again_while_records_are_written() {
+  void the_controller_is_removed_as_a_voter_and_added_again_under_write_load() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic("orders", 3);
       int controller = await(cluster.client().describeTopic(null)).controllerId();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class CoresTest {
 
   @Test
-  void the_core_decides_without_akka_clocks_threads_and_chance() {
+  void the_core_uses_no_akka_clocks_threads_or_randomness() {
     noClasses()
         .that()
         .haveNameMatching(".*\\.(Failover(Core|Effect|Times)|KeepMajority).*")

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class EntityFailoverTest {
   @Test
-  void the_entities_of_a_dead_node_and_of_one_that_is_cut_off_are_elsewhere_and_only_there() {
+  void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
     try (TidemarkTestKit kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS).start()) {
       IntStream.rangeClosed(1, 3).forEach(id -> host(kit.node(id)));
       awaitRegions(kit.node(1));

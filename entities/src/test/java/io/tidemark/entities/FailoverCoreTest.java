@@ -133,7 +133,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_member_that_died_before_the_eyes_of_this_node_is_removed_at_once() {
+  void a_member_whose_process_exit_this_node_observed_is_removed_at_once() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     core.processEnded(incarnation(2));
     change(10 * MS, broker(2, 2, true, false));
@@ -143,7 +143,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void the_next_start_of_a_node_is_another_member() {
+  void a_restarted_node_is_a_new_member() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     core.processEnded(incarnation(2));
     Member again = new Member("h:2", 3, true, true, false);
@@ -177,7 +177,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void of_two_members_that_do_not_reach_each_other_the_one_with_the_higher_address_goes() {
+  void of_two_mutually_unreachable_members_the_one_with_the_higher_address_shuts_down() {
     FailoverCore second = new FailoverCore(2, 2, "h:2", SESSION, fallback("h:2"), 0);
     Broker one = broker(1, 1, false, false);
     Broker two = broker(2, 2, false, false);
@@ -215,7 +215,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_node_without_a_quorum_says_that_entities_wait_and_when_they_go_on() {
+  void a_node_reports_when_entities_pause_without_a_quorum_and_when_they_resume() {
     change(0, broker(1, 1, false, false));
     pass(0);
     for (long now = 100 * MS; now < 3_000 * MS; now += 100 * MS) {
@@ -310,7 +310,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_quorum_that_returns_gives_a_silent_member_time_to_notice_its_cut() {
+  void a_restored_quorum_gives_a_silent_member_time_to_detect_its_isolation() {
     startThree();
     passAlone(1, 20, OTHER);
     change(20_000 * MS, broker(3, 3, true, true));
@@ -322,7 +322,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_new_node_leaves_a_silent_member_to_an_older_one() {
+  void a_new_node_lets_an_older_node_down_a_silent_member() {
     startThree();
     change(10 * MS, broker(3, 3, true, true));
     pass(20 * MS, new Member("h:2", 2, true, true, true), CUT);

@@ -20,7 +20,7 @@ class FailoverTimesTest {
   }
 
   @Test
-  void entities_are_away_from_the_end_of_their_process_to_its_removal() {
+  void entity_downtime_lasts_from_process_exit_to_member_removal() {
     times.processEnded(22, 100);
     times.metadataChanged(List.of(DEAD), 3, 150);
     assertEquals(List.of(), times.takeComplete());
@@ -32,7 +32,7 @@ class FailoverTimesTest {
   }
 
   @Test
-  void the_session_of_a_silent_node_counts_also_when_the_metadata_arrives_last() {
+  void downtime_includes_the_session_of_a_silent_node_even_if_the_metadata_arrives_last() {
     times.removed(22, 5_000);
     times.metadataChanged(List.of(SILENT), 1, 5_010);
 
@@ -40,7 +40,7 @@ class FailoverTimesTest {
   }
 
   @Test
-  void the_election_after_a_silent_controller_counts() {
+  void downtime_includes_the_election_after_a_silent_controller() {
     times.confirmed(2, 1_000);
     times.confirmed(3, 2_200);
     times.metadataChanged(List.of(SILENT), 3, 4_200);

@@ -80,18 +80,18 @@ class HostileClientTest {
   }
 
   @Test
-  void a_length_of_two_gigabytes() throws IOException {
+  void a_request_length_of_two_gigabytes_closes_the_connection() throws IOException {
     assertEnds(ByteBuffer.allocate(4).putInt(Integer.MAX_VALUE).array());
   }
 
   @Test
-  void a_request_with_very_many_empty_names() throws IOException {
+  void a_request_with_very_many_empty_names_closes_the_connection() throws IOException {
     ByteBuffer metadata = ByteBuffer.allocate(1_000_018).put(request(3, 1, 1)).putInt(500_000);
     assertEnds(metadata.putInt(0, 1_000_014).array());
   }
 
   @Test
-  void lengths_without_their_requests_do_not_stop_the_port() throws IOException {
+  void length_prefixes_without_a_request_body_do_not_block_the_port() throws IOException {
     List<Socket> hoarders = new ArrayList<>();
     for (int i = 0; i < 13; i++) {
       hoarders.add(connect());
@@ -104,27 +104,27 @@ class HostileClientTest {
   }
 
   @Test
-  void a_negative_length() throws IOException {
+  void a_negative_request_length_closes_the_connection() throws IOException {
     assertEnds(ByteBuffer.allocate(4).putInt(-5).array());
   }
 
   @Test
-  void an_api_that_does_not_exist() throws IOException {
+  void an_unknown_api_key_closes_the_connection() throws IOException {
     assertEnds(request(9_999, 0, 1));
   }
 
   @Test
-  void an_api_that_is_not_offered() throws IOException {
+  void an_unsupported_api_closes_the_connection() throws IOException {
     assertEnds(request(24, 0, 1));
   }
 
   @Test
-  void a_request_whose_body_is_missing() throws IOException {
+  void a_request_without_a_body_closes_the_connection() throws IOException {
     assertEnds(request(1, 4, 1));
   }
 
   @Test
-  void random_requests() throws IOException {
+  void the_port_survives_random_requests() throws IOException {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
@@ -144,7 +144,7 @@ class HostileClientTest {
   }
 
   @Test
-  void half_a_request_holds_up_nobody() throws IOException {
+  void a_partial_request_blocks_no_other_client() throws IOException {
     try (Socket half = connect();
         Socket other = connect()) {
       half.getOutputStream().write(request(API_VERSIONS, 0, 1), 0, 9);
@@ -155,7 +155,7 @@ class HostileClientTest {
   }
 
   @Test
-  void a_newer_version_of_api_versions_is_answered_in_the_oldest() throws IOException {
+  void an_unsupported_api_versions_request_is_answered_in_the_oldest_version() throws IOException {
     try (Socket socket = connect()) {
       // Its header ends with the number of its tagged fields.
       byte[] newer = Arrays.copyOf(request(API_VERSIONS, 99, 3), 15);

@@ -85,7 +85,7 @@ class JavaClientTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void a_native_reader_finds_what_a_producer_of_kafka_wrote(String compression) throws Exception {
+  void a_native_reader_reads_records_from_a_kafka_producer(String compression) throws Exception {
     String topic = "from-kafka-" + compression;
     try (KafkaProducer<String, String> producer = producer("compression.type", compression)) {
       VALUES.forEach(value -> producer.send(new ProducerRecord<>(topic, value)));
@@ -140,7 +140,7 @@ class JavaClientTest {
   }
 
   @Test
-  void all_is_written_that_a_client_sent_before_it_closed() throws Exception {
+  void all_records_that_a_client_sent_before_closing_are_written() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       // From then on the partition has a leader.
       producer.send(new ProducerRecord<>("closed", "0")).get();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class KafkaArchitectureTest {
   /** The way in is {@code BrokerApi}; the rest is what its requests and answers are made of. */
   @Test
-  void the_module_reaches_the_core_through_its_entrance_only() {
+  void the_module_uses_the_core_only_through_its_entry_point() {
     JavaClasses classes =
         new ClassFileImporter()
             .withImportOption(location -> !location.contains("/test-classes/"))

@@ -106,7 +106,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void a_user_sees_and_changes_only_what_the_acls_allow() throws Exception {
+  void the_acls_limit_the_reads_and_changes_of_a_user() throws Exception {
     ada.await("groups?filter=billing", it -> it.at("/rows/0/lag").asInt() == 195);
     assertEquals(0, bob.get("groups").get("total").asInt());
     assertEquals(List.of("orders"), bob.get("partitions").findValuesAsText("topic"));
@@ -155,7 +155,7 @@ class DashboardApiTest {
   }
 
   @Test
-  void status_and_metrics_tell_of_a_fail_over_of_entities() throws Exception {
+  void status_and_metrics_report_an_entity_failover() throws Exception {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new TidemarkMetrics(node).bindTo(registry);
 

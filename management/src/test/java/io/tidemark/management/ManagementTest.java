@@ -158,7 +158,7 @@ class ManagementTest {
   }
 
   @Test
-  void a_node_is_ready_while_it_knows_a_controller() throws Exception {
+  void a_node_is_ready_while_it_has_a_controller() throws Exception {
     AkkaManagement management = AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3)));
     management.start().toCompletableFuture().join();
     awaitStatus("ready", 200);

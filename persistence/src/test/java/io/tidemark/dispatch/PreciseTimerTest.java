@@ -21,7 +21,7 @@ class PreciseTimerTest {
   }
 
   @Test
-  void one_that_is_set_again_tells_its_message_once() {
+  void a_rescheduled_timer_sends_its_message_once() {
     for (boolean inTime = false; !inTime; ) {
       TestProbe<String> actor = kit.createTestProbe();
       PreciseTimer<String> timer = new PreciseTimer<>(actor.getRef(), "due");
@@ -41,7 +41,7 @@ class PreciseTimerTest {
   }
 
   @Test
-  void one_that_is_cancelled_tells_nothing_and_may_be_set_again() {
+  void a_cancelled_timer_sends_nothing_and_can_be_rescheduled() {
     TestProbe<String> actor = kit.createTestProbe();
     PreciseTimer<String> cancelled = new PreciseTimer<>(actor.getRef(), "cancelled");
     cancelled.scheduleIn(TimeUnit.HOURS.toNanos(1));

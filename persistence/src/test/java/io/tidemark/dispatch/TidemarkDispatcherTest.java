@@ -71,7 +71,7 @@ class TidemarkDispatcherTest {
   }
 
   @Test
-  void what_is_too_much_for_one_thread_arrives_in_order_too() {
+  void messages_stay_in_order_when_they_overflow_to_other_threads() {
     TestProbe<Message> end = kit.createTestProbe();
     int senders = 50;
     int messages = 200;

@@ -29,7 +29,7 @@ class TrampolineTest {
   }
 
   @Test
-  void what_a_task_sets_off_comes_after_it_in_order() {
+  void nested_tasks_run_in_order_after_the_current_task() {
     run(
         () -> {
           Trampoline.offer(
@@ -47,7 +47,7 @@ class TrampolineTest {
   }
 
   @Test
-  void a_thread_without_a_task_takes_nothing() {
+  void a_thread_outside_a_trampoline_accepts_no_task() {
     assertFalse(offer("before"));
     run(() -> {});
     assertFalse(offer("after"));
@@ -63,7 +63,7 @@ class TrampolineTest {
   }
 
   @Test
-  void no_more_tasks_are_taken_than_there_is_room_for() {
+  void the_trampoline_accepts_no_tasks_beyond_its_capacity() {
     run(
         () -> {
           for (int i = 0; i < Trampoline.MAX_TASKS; i++) {
@@ -76,7 +76,7 @@ class TrampolineTest {
   }
 
   @Test
-  void after_a_long_task_others_take_over_all_but_one() {
+  void after_a_long_task_all_queued_tasks_but_one_move_to_the_pool() {
     run(
         () -> {
           offer("first");
@@ -92,7 +92,7 @@ class TrampolineTest {
   }
 
   @Test
-  void what_a_pool_that_has_ended_refuses_is_done_here() {
+  void tasks_rejected_by_a_terminated_pool_run_on_the_current_thread() {
     Executor ended =
         task -> {
           throw new RejectedExecutionException();
@@ -109,7 +109,7 @@ class TrampolineTest {
   }
 
   @Test
-  void a_task_that_fails_is_told_to_the_thread_s_handler_and_the_others_are_done()
+  void a_task_failure_goes_to_the_uncaught_exception_handler_and_the_other_tasks_still_run()
       throws InterruptedException {
     Error error = new Error("fatal");
     List<Throwable> reported = new ArrayList<>();

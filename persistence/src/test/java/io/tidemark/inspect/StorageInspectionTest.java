@@ -119,7 +119,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void deleted_events_without_a_snapshot_are_damage() throws IOException {
+  void deleted_events_without_a_snapshot_are_reported_as_damage() throws IOException {
     RetentionCriteria deleting = RetentionCriteria.snapshotEvery(4, 1).withDeleteEventsOnSnapshot();
     EventWriter.write(directory, ID, LogState::apply, deleting, life());
     for (Path snapshot : files("snapshots")) {
@@ -147,7 +147,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void bytes_that_are_no_batch_and_an_event_that_cannot_follow_are_damage() throws IOException {
+  void an_invalid_batch_and_an_out_of_sequence_event_are_reported_as_damage() throws IOException {
     List<LogEvent> events =
         List.of(new LeaderEpochStarted(0, 0), new BatchesAppended(ByteBuffer.allocate(90), 0));
     EventWriter.write(directory, ID, (state, event) -> state, NO_SNAPSHOTS, events);
@@ -162,7 +162,7 @@ class StorageInspectionTest {
   }
 
   @Test
-  void a_snapshot_that_is_not_what_its_events_amount_to_is_damage() throws IOException {
+  void a_snapshot_that_does_not_match_its_events_is_reported_as_damage() throws IOException {
     RetentionCriteria snapshots = RetentionCriteria.snapshotEvery(4, 9);
     EventWriter.write(directory, ID, (state, event) -> state, snapshots, life());
 

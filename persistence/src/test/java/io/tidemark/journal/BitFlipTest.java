@@ -73,13 +73,13 @@ class BitFlipTest {
   }
 
   @Test
-  void after_a_kill() throws IOException {
+  void recovery_handles_a_bit_flip_in_any_byte_after_a_kill() throws IOException {
     SimulatedDisk left = history().copy();
     flipEveryByte(left, "boot", true);
   }
 
   @Test
-  void after_a_power_loss_that_left_the_last_writes_in_the_write_ahead_file_only()
+  void recovery_handles_a_bit_flip_when_the_last_writes_are_only_in_the_write_ahead_file()
       throws IOException {
     SimulatedDisk left = history().afterPowerLoss(options -> 0);
     flipEveryByte(left, "next boot", false);

@@ -85,7 +85,7 @@ class EventCodecTest {
   }
 
   @Test
-  void an_event_comes_back_with_all_that_belongs_to_it() throws Exception {
+  void an_event_survives_a_round_trip_with_all_its_fields() throws Exception {
     PersistentRepr read = storedAndRead(repr(1, "größe"));
 
     assertEquals("größe", read.payload());
@@ -106,7 +106,7 @@ class EventCodecTest {
   }
 
   @Test
-  void a_serializer_that_knows_the_checksum_is_asked_for_it() throws Exception {
+  void a_serializer_can_supply_the_checksum() throws Exception {
     byte[] value = new byte[40_000];
     new Random(1).nextBytes(value);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, value.length);

@@ -40,27 +40,27 @@ class FaultyDiskTest {
   }
 
   @Test
-  void writes_that_fail() {
+  void acknowledged_entries_survive_write_errors() {
     run(errors(EnumSet.of(Op.WRITE)));
   }
 
   @Test
-  void forces_that_fail_and_lose_what_they_were_for() {
+  void acknowledged_entries_survive_flush_errors_that_lose_unflushed_data() {
     run(errors(EnumSet.of(Op.FORCE)));
   }
 
   @Test
-  void reads_that_fail() {
+  void acknowledged_entries_survive_read_errors() {
     run(errors(EnumSet.of(Op.READ)));
   }
 
   @Test
-  void files_that_cannot_be_found_made_renamed_or_removed() {
+  void acknowledged_entries_survive_errors_of_file_lookup_creation_rename_and_deletion() {
     run(errors(EnumSet.of(Op.LOOK, Op.OPEN, Op.CREATE, Op.MOVE, Op.DELETE, Op.FORCE_DIRECTORY)));
   }
 
   @Test
-  void a_full_disk() {
+  void acknowledged_entries_survive_a_full_disk() {
     run((disk, random) -> disk.free(random.nextInt(30_000)));
   }
 

@@ -24,7 +24,7 @@ class FullDiskTest {
   @TempDir Path parent;
 
   @Test
-  void the_actor_stops_and_goes_on_when_there_is_room_again() throws Exception {
+  void the_actor_stops_on_a_full_disk_and_continues_when_space_is_free() throws Exception {
     try (TinyDisk disk = new TinyDisk(parent, 1)) {
       fillAndResume(disk);
     }

@@ -75,7 +75,7 @@ class PersistenceIdsTest {
   }
 
   @Test
-  void each_has_folders_of_its_own_inside_the_directory() throws Exception {
+  void each_persistence_id_has_its_own_folders_inside_the_directory() throws Exception {
     ActorTestKit kit = ActorTestKit.create(TestConfig.withJournal("each-commit", directory()));
     NASTY.forEach(id -> add(kit, id, 1));
     kit.shutdownTestKit();
@@ -121,7 +121,7 @@ class PersistenceIdsTest {
   }
 
   @Test
-  void everything_is_private_to_its_owner_whatever_the_umask() throws Exception {
+  void all_files_are_private_to_their_owner_regardless_of_the_umask() throws Exception {
     for (String umask : List.of("000", "027")) {
       Path written = parent.resolve("umask-" + umask);
       Process writer =

@@ -33,7 +33,7 @@ class PowerLossTest {
   }
 
   @Test
-  void acknowledged_entries_survive_any_loss_of_what_was_not_forced() throws IOException {
+  void acknowledged_entries_survive_any_loss_of_unflushed_data() throws IOException {
     System.out.println("PowerLossTest: -Dtidemark.power-loss.seed=" + SEED);
     for (int round = 0; round < ROUNDS; round++) {
       String context = "seed " + SEED + " round " + round;
@@ -47,7 +47,7 @@ class PowerLossTest {
 
   /** A short life that ends at each of its changes; where there are too many losses, any. */
   @Test
-  void every_loss_at_every_step_of_a_short_life() throws IOException {
+  void acknowledged_entries_survive_a_power_loss_at_every_step_of_a_short_run() throws IOException {
     System.out.println("PowerLossTest: -Dtidemark.power-loss.seed=" + SEED);
     int exhausted = 0;
     for (int changes = 0; changes < CHANGES; changes++) {

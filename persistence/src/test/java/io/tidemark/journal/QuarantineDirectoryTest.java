@@ -36,7 +36,8 @@ class QuarantineDirectoryTest {
   }
 
   @Test
-  void a_damaged_log_begins_anew_and_is_kept_until_it_is_filled_again() throws IOException {
+  void a_damaged_log_restarts_empty_and_its_old_files_are_kept_until_it_is_refilled()
+      throws IOException {
     quarantine.take(fixture.log("a"));
 
     assertEquals(0, fixture.log("a").recover());
@@ -53,7 +54,7 @@ class QuarantineDirectoryTest {
   }
 
   @Test
-  void a_writer_that_goes_on_where_the_old_log_ended_is_refused() throws IOException {
+  void a_write_that_continues_the_old_sequence_numbers_is_rejected() throws IOException {
     quarantine.take(fixture.log("a"));
 
     assertThrows(IOException.class, () -> fixture.commit("a", 4, "late"));

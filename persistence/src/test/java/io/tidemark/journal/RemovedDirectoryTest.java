@@ -54,7 +54,7 @@ class RemovedDirectoryTest {
   }
 
   @Test
-  void it_is_noticed_and_nothing_more_is_acknowledged_or_made_anew() {
+  void a_removed_directory_is_detected_and_not_recreated_and_no_more_writes_are_acknowledged() {
     ActorRef<Counter.Command> counter = counter("a");
     TestProbe<Long> probe = kit.createTestProbe();
     counter.tell(new Counter.Add("first", probe.ref()));
@@ -88,7 +88,7 @@ class RemovedDirectoryTest {
   }
 
   @Test
-  void another_one_in_its_place_is_noticed_too() throws IOException {
+  void a_replaced_directory_is_detected() throws IOException {
     ActorRef<Counter.Command> counter = counter("a");
     TestProbe<Long> probe = kit.createTestProbe();
     counter.tell(new Counter.Add("first", probe.ref()));

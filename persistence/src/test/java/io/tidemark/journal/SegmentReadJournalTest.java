@@ -195,7 +195,7 @@ class SegmentReadJournalTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"each-commit", "os"})
-  void bounds_are_kept_also_such_as_nothing_lies_between(String flushPolicy) throws Exception {
+  void queries_respect_their_bounds_including_empty_ranges(String flushPolicy) throws Exception {
     start(flushPolicy);
     add(counter("a"), texts(1, 300));
     LogFixture.delete(Storage.get(kit.system()).logs().log("a"), 100);
@@ -300,7 +300,7 @@ class SegmentReadJournalTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"each-commit", "os"})
-  void a_reader_that_takes_nothing_is_not_read_for(String flushPolicy) throws Exception {
+  void the_journal_does_not_read_without_downstream_demand(String flushPolicy) throws Exception {
     start(flushPolicy);
     add(counter("a"), texts(1, 1_000));
     SinkQueueWithCancel<EventEnvelope> slow =

@@ -64,7 +64,7 @@ class StorageCountersTest {
   }
 
   @Test
-  void what_was_not_forced_has_no_flush_latency() {
+  void an_unflushed_commit_has_no_flush_latency() {
     StorageCounters counters = new StorageCounters(StorageMetrics.NONE);
 
     counters.committed(1, 100, 0);
@@ -140,7 +140,7 @@ class StorageCountersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_listener_that_fails_fails_no_write_and_is_told_nothing_more(boolean lacksItsLibrary) {
+  void a_failing_listener_fails_no_write_and_is_not_called_again(boolean lacksItsLibrary) {
     int[] calls = {0};
     StorageCounters counters =
         new StorageCounters(
@@ -183,7 +183,7 @@ class StorageCountersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"each-commit", "os"})
-  void what_a_journal_commits_and_recovers_is_counted(String policy) {
+  void journal_commits_and_recoveries_are_counted(String policy) {
     ActorTestKit kit = ActorTestKit.create(config(""));
     TestProbe<Long> probe = kit.createTestProbe();
     ActorRef<Counter.Command> counter =

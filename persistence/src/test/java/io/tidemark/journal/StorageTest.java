@@ -146,7 +146,7 @@ class StorageTest {
   }
 
   @Test
-  void partitions_logs_have_the_lanes_of_the_application_s_even_when_those_were_set_late() {
+  void partition_logs_use_the_writer_lanes_of_the_application_journal_even_if_set_late() {
     Config late =
         ConfigFactory.parseString("tidemark.journal.os.writers = 5").withFallback(config());
     ActorTestKit kit = ActorTestKit.create(late);
@@ -214,7 +214,7 @@ class StorageTest {
   }
 
   @Test
-  void settings_that_a_plugin_would_fail_at_later_are_told_ahead() {
+  void invalid_plugin_settings_are_reported_before_the_plugin_starts() {
     Storage.checkSettings(config());
     for (String[] wrong :
         new String[][] {

@@ -24,7 +24,7 @@ class BatchReaderTest {
   }
 
   @Test
-  void a_batch_across_the_start_is_gone_when_all_behind_the_start_was_cut() {
+  void a_batch_that_spans_the_log_start_is_dropped_by_a_truncation_to_the_start() {
     log.add(new LogRestarted(5));
     log.add(new BatchesAppended(LogFixtures.batch(1, 3, 6), 5));
     log.add(new LogTruncated(5));
@@ -36,7 +36,7 @@ class BatchReaderTest {
 
   /** A reader that goes on finds its place, whatever became of the log meanwhile. */
   @Test
-  void reading_on_begins_where_the_last_read_ended() throws IOException {
+  void the_next_read_continues_where_the_last_read_ended() throws IOException {
     for (int i = 0; i < 40; i++) {
       log.add(new BatchesAppended(LogFixtures.batch(1, 2 * i, 2), 0));
     }
@@ -92,7 +92,7 @@ class BatchReaderTest {
   }
 
   @Test
-  void what_was_appended_after_the_state_was_taken_is_not_read() {
+  void records_appended_after_the_state_was_captured_are_not_read() {
     log.add(new BatchesAppended(LogFixtures.batch(1, 0, 2), 0));
     LogState before = log.state();
     log.add(new BatchesAppended(LogFixtures.batch(1, 2, 2), 0));

@@ -85,7 +85,7 @@ class FileRegionsTest {
   }
 
   @Test
-  void they_have_the_same_bytes_as_a_read_also_after_truncations() throws IOException {
+  void file_regions_have_the_same_bytes_as_a_read_even_after_truncations() throws IOException {
     for (int i = 0; i < 30; i++) {
       append(2 + random.nextInt(3), 15_000 + random.nextInt(40_000));
       if (random.nextInt(3) == 0) {
@@ -102,7 +102,7 @@ class FileRegionsTest {
   }
 
   @Test
-  void small_events_are_left_to_a_read() throws IOException {
+  void small_events_are_read_instead_of_sent_as_file_regions() throws IOException {
     for (int i = 0; i < 50; i++) {
       append(1, 100);
     }
@@ -117,7 +117,7 @@ class FileRegionsTest {
   }
 
   @Test
-  void a_file_that_was_cut_short_fails_the_transfer() throws IOException {
+  void a_truncated_file_fails_the_transfer() throws IOException {
     append(4, 50_000);
     List<FileRegion> regions = locateAll();
     Files.write(files.segments(ID).get(0), new byte[100_000]);

@@ -123,7 +123,7 @@ class FullDiskLogTest {
   }
 
   @Test
-  void a_disk_filled_to_its_last_byte_is_emptied_by_deleting_records_and_goes_on()
+  void a_completely_full_disk_is_freed_by_deleting_records_and_the_log_continues()
       throws Exception {
     try (TinyDisk disk = new TinyDisk(parent, 64)) {
       assumeTrue(disk.isMounted(), "no file system can be mounted here");

@@ -48,7 +48,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {8, 64, 1_024, 10_240})
-  void a_log_keeps_little_more_than_it_has_to(long retentionGib) {
+  void a_log_exceeds_its_retention_size_only_slightly(long retentionGib) {
     long retention = retentionGib * GIB;
     Layout layout = Layout.EMPTY;
     long most = 0;
@@ -68,7 +68,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 50, 500})
-  void records_go_soon_after_their_time_at_any_rate(int batchesPerHour) {
+  void records_are_deleted_soon_after_they_expire_at_any_write_rate(int batchesPerHour) {
     double msPerBatch = 3_600_000.0 / batchesPerHour;
     LogState log = LogState.EMPTY;
     double oldest = 0;
@@ -105,7 +105,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {8, 100, 10_240})
-  void a_read_begins_near_what_is_asked_for(long gib) throws IOException {
+  void a_read_begins_near_the_requested_offset(long gib) throws IOException {
     Layout layout = grown(gib * GIB);
     long end = gib * GIB / BATCH;
     LogState log = state(0, end, layout);
@@ -135,7 +135,7 @@ class LargeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {8, 100, 10_240})
-  void snapshots_take_no_more_than_a_hundredth_of_what_they_stand_for(long gib) {
+  void snapshots_take_at_most_one_percent_of_the_log_bytes_they_cover(long gib) {
     LogState log = state(0, gib * GIB / BATCH, grown(gib * GIB));
     long interval = Math.max(PartitionLog.SNAPSHOT_INTERVAL_BYTES, log.bytesWorthASnapshot());
 

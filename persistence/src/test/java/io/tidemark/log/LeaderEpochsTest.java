@@ -42,13 +42,13 @@ class LeaderEpochsTest {
   }
 
   @Test
-  void of_no_epoch_nothing_is_known() {
+  void the_end_offset_is_undefined_for_an_empty_cache_or_an_undefined_epoch() {
     assertEquals(OffsetsForLeaderEpoch.UNDEFINED, LeaderEpochs.EMPTY.endOffsetFor(0, 0));
     assertEquals(OffsetsForLeaderEpoch.UNDEFINED, SIX.endOffsetFor(-1, 17));
   }
 
   @Test
-  void an_epoch_that_starts_again_behind_its_start_changes_nothing() {
+  void assigning_the_current_epoch_again_at_a_later_offset_changes_nothing() {
     assertEquals(SIX, SIX.assign(10, 20));
   }
 
@@ -60,7 +60,7 @@ class LeaderEpochsTest {
   }
 
   @Test
-  void a_cut_log_forgets_the_epochs_from_its_end_on() {
+  void truncation_removes_the_epochs_that_start_at_or_after_the_new_log_end() {
     assertEquals(4, SIX.truncateFromEnd(13).latest());
     assertEquals(7, SIX.truncateFromEnd(14).latest());
   }

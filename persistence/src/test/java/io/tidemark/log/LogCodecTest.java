@@ -127,7 +127,7 @@ class LogCodecTest {
 
   @ParameterizedTest
   @MethodSource("frozen")
-  void events_have_these_bytes_for_ever(LogEvent event, String bytes) {
+  void the_binary_format_of_events_is_stable(LogEvent event, String bytes) {
     assertEquals(bytes, hex(encoded(event)));
     assertEquals(event, LogEventCodec.decode(ByteBuffer.wrap(HexFormat.of().parseHex(bytes))));
   }
@@ -187,7 +187,7 @@ class LogCodecTest {
   }
 
   @Test
-  void a_state_comes_back_from_its_bytes() {
+  void a_state_survives_a_round_trip() {
     LogState state = written().state();
     ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(state));
 
@@ -198,7 +198,7 @@ class LogCodecTest {
   }
 
   @Test
-  void a_state_has_these_bytes_for_ever() {
+  void the_binary_format_of_the_state_is_stable() {
     LogState state = written().state();
     ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(state));
 
@@ -287,7 +287,7 @@ class LogCodecTest {
 
   @ParameterizedTest
   @MethodSource("mixtures")
-  void the_sum_of_an_event_is_that_of_its_bytes(ByteBuffer batches) {
+  void the_checksum_of_an_event_matches_its_bytes(ByteBuffer batches) {
     BatchesAppended event = new BatchesAppended(batches, 0);
     ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event) + 7).position(7);
     LogEventCodec.encode(event, bytes);
@@ -298,7 +298,7 @@ class LogCodecTest {
   }
 
   @Test
-  void what_has_changed_since_a_batch_was_checked_does_not_get_a_sum_of_its_own() {
+  void bytes_corrupted_after_batch_validation_do_not_get_a_matching_checksum() {
     BatchesAppended event = new BatchesAppended(LogFixtures.largeBatch(1, 0, 40_000), 0);
     ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
     LogEventCodec.encode(event, bytes);

@@ -198,7 +198,7 @@ class LogStatePropertiesTest {
   }
 
   @Property(tries = 400)
-  void the_last_five_batches_of_every_producer_are_known_after_any_cut(
+  void the_last_five_batches_of_every_producer_are_known_after_any_truncation(
       @ForAll("steps") List<Tuple.Tuple3<Kind, Integer, Integer>> steps) {
     Model model = run(steps);
 

@@ -96,7 +96,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void what_was_persisted_is_there_after_a_restart() throws IOException {
+  void persisted_records_survive_a_restart() throws IOException {
     LogState written =
         inSystem(
             kit -> {
@@ -210,7 +210,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void a_log_that_has_all_of_its_events_needs_no_snapshot_that_can_be_read() throws IOException {
+  void a_log_with_all_its_events_recovers_without_a_readable_snapshot() throws IOException {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));
     for (Path snapshot : snapshots()) {
       Files.write(snapshot, new byte[] {1});
@@ -267,7 +267,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void a_log_that_is_dropped_gives_its_space_back_and_is_written_anew() throws IOException {
+  void a_dropped_log_frees_its_space_and_accepts_new_writes() throws IOException {
     LogState written =
         inSystem(
             kit -> {
@@ -282,8 +282,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void when_the_newest_snapshot_is_damaged_nothing_that_the_older_one_needs_is_missing()
-      throws IOException {
+  void a_log_with_a_damaged_newest_snapshot_recovers_fully_from_the_older_one() throws IOException {
     LogState written =
         inSystem(
             kit -> {
@@ -301,7 +300,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void a_log_whose_snapshots_are_gone_says_what_to_do_instead_of_starting_with_a_hole()
+  void a_log_with_missing_snapshots_fails_with_advice_instead_of_starting_with_a_gap()
       throws IOException {
     inSystem(
         kit -> {
@@ -325,7 +324,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void s39_damage_in_what_had_been_flushed_is_found_and_not_served() throws IOException {
+  void s39_damage_in_flushed_data_is_detected_and_not_served() throws IOException {
     LogState written =
         inSystem(
             kit -> {
@@ -381,7 +380,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void an_erased_log_is_gone_from_the_disk_and_begins_anew() throws IOException {
+  void an_erased_log_is_removed_from_disk_and_restarts_empty() throws IOException {
     LogState erased =
         inSystem(
             kit -> {

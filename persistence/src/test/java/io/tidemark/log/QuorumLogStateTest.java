@@ -42,7 +42,7 @@ class QuorumLogStateTest {
   }
 
   @Test
-  void voters_count_from_their_record_on_and_until_it_is_cut() {
+  void a_voter_set_applies_from_its_record_until_that_record_is_truncated() {
     records(3, 0);
     append(TWO, 0);
     assertEquals(TWO, log.voters());
@@ -78,7 +78,7 @@ class QuorumLogStateTest {
   }
 
   @Test
-  void no_record_goes_that_the_snapshot_does_not_stand_for() {
+  void only_records_covered_by_the_snapshot_can_be_deleted() {
     records(10, 10);
     LogSnapshot snapshot = new LogSnapshot(8, 1, ONE, ByteBuffer.allocate(0));
 
@@ -89,7 +89,7 @@ class QuorumLogStateTest {
   }
 
   @Test
-  void a_log_starts_anew_at_the_end_of_an_installed_snapshot_and_keeps_its_vote() {
+  void a_log_restarts_at_the_end_of_an_installed_snapshot_and_keeps_its_vote() {
     QuorumVote vote = new QuorumVote(4, 2, -1, null);
     records(3, 0);
     append(TWO, 0);

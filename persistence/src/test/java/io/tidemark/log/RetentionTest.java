@@ -57,14 +57,14 @@ class RetentionTest {
   }
 
   @Test
-  void without_limits_everything_stays() {
+  void retention_without_limits_deletes_nothing() {
     appendAll(1, 2, 3, 4, 5, 6);
 
     assertEquals(0, startAfter(-1, ALL, 6));
   }
 
   @Test
-  void as_much_stays_as_was_asked_for_and_no_more_than_a_span_beyond() {
+  void size_retention_keeps_the_configured_size_plus_at_most_one_span() {
     appendAll(1, 2, 3, 4, 5, 6, 7, 8);
 
     assertEquals(6, startAfter(1, ALL, 8));
@@ -74,7 +74,7 @@ class RetentionTest {
   }
 
   @Test
-  void what_is_too_old_goes_span_by_span() {
+  void expired_records_are_deleted_span_by_span() {
     appendAll(10, 20, 30, 40, 50, 60);
 
     assertEquals(0, startAfter(-1, 20, 6));
@@ -84,7 +84,7 @@ class RetentionTest {
   }
 
   @Test
-  void nothing_above_the_high_watermark_goes() {
+  void records_above_the_high_watermark_are_never_deleted() {
     appendAll(10, 20, 30, 40);
 
     assertEquals(3, startAfter(-1, 99, 3));
@@ -92,14 +92,14 @@ class RetentionTest {
   }
 
   @Test
-  void one_new_record_among_old_ones_keeps_what_is_behind_it() {
+  void one_recent_record_among_old_ones_retains_all_later_records() {
     appendAll(10, 20, 99, 10, 20, 30);
 
     assertEquals(2, startAfter(-1, 50, 6));
   }
 
   @Test
-  void a_record_of_which_no_time_is_known_never_gets_too_old() {
+  void a_record_with_an_unknown_time_never_expires() {
     append(-1);
 
     assertEquals(0, startAfter(-1, Long.MAX_VALUE, 1));
@@ -117,7 +117,7 @@ class RetentionTest {
   }
 
   @Test
-  void what_was_cut_counts_neither_for_size_nor_after_a_span_for_age() {
+  void truncated_records_count_neither_for_size_nor_after_a_span_for_age() {
     appendAll(10, 20, 30, 99);
     log.add(new LogTruncated(2));
     appendAll(40, 50);
@@ -127,7 +127,7 @@ class RetentionTest {
   }
 
   @Test
-  void what_is_dead_is_before_the_first_event_that_reads_need() {
+  void the_first_live_event_is_the_first_one_that_reads_need() {
     append(10);
     append(20);
     append(30);
@@ -142,7 +142,7 @@ class RetentionTest {
   }
 
   @Test
-  void the_first_record_as_new_as_a_timestamp_is_found() {
+  void a_timestamp_lookup_finds_the_first_record_at_or_after_the_timestamp() {
     appendAll(10, 30, 20, 50, 40);
 
     assertEquals(new BatchReader.Found(0, 10), find(0, 5));
@@ -161,7 +161,7 @@ class RetentionTest {
   }
 
   @Test
-  void what_was_cut_is_not_found() {
+  void truncated_records_are_not_found() {
     appendAll(10, 90, 20);
     log.add(new LogTruncated(1));
     appendAll(30, 40);
@@ -183,7 +183,7 @@ class RetentionTest {
   }
 
   @Test
-  void records_that_came_late_do_not_take_newer_ones_with_them() {
+  void late_records_with_old_timestamps_do_not_expire_newer_records() {
     append(100, HALF, 100);
     append(101, HALF, 101);
     append(1, HALF, 102);
@@ -202,7 +202,7 @@ class RetentionTest {
   }
 
   @Test
-  void a_time_is_found_behind_a_later_one_that_is_gone() {
+  void a_timestamp_lookup_ignores_a_deleted_record_with_a_later_timestamp() {
     appendAll(10, 99, 20, 30, 40, 50);
     log.add(new LogStartAdvanced(2));
 

@@ -45,7 +45,7 @@ class TransactionsTest {
   }
 
   @Property(tries = 100)
-  void a_snapshot_that_is_truncated_knows_what_the_shorter_log_knew(
+  void a_truncated_snapshot_has_the_transaction_state_of_the_shorter_log(
       @ForAll @Size(max = 30) List<@IntRange(max = 8) Integer> steps) {
     List<LogState> logs = new ArrayList<>(List.of(LogState.EMPTY));
     steps.forEach(

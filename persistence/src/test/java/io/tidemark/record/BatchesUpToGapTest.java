@@ -30,14 +30,14 @@ class BatchesUpToGapTest {
   }
 
   @Test
-  void batches_without_a_gap_are_all_there() {
+  void contiguous_batches_are_all_returned() {
     assertEquals(List.of(2L, 4L, 6L), offsetsUpToGap(2, 2, 4, 6));
     assertEquals(List.of(2L, 4L), offsetsUpToGap(3, 2, 4));
     assertEquals(List.of(), offsetsUpToGap(3));
   }
 
   @Test
-  void they_end_at_the_first_gap() {
+  void batches_are_returned_up_to_the_first_gap() {
     assertEquals(List.of(2L, 4L), offsetsUpToGap(2, 2, 4, 8, 10));
     assertEquals(List.of(), offsetsUpToGap(2, 4, 6));
   }

@@ -11,7 +11,7 @@ import net.jqwik.api.constraints.IntRange;
 
 class ChecksumsTest {
   @Property(tries = 300)
-  void the_sum_of_two_parts_is_the_sum_of_both(
+  void combining_two_checksums_gives_the_checksum_of_the_concatenation(
       @ForAll long seed,
       @ForAll @IntRange(max = 1 << 20) int first,
       @ForAll @IntRange(max = 1 << 20) int second) {

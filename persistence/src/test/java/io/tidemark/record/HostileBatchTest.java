@@ -95,7 +95,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Integer.MIN_VALUE, -12, -1, 0, 48, 1_000, Integer.MAX_VALUE})
-  void aDeclaredLengthThatCannotBeIsRefused(int length) {
+  void an_impossible_declared_length_is_rejected(int length) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").putInt(BatchLayout.LENGTH, length);
 
     assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0));

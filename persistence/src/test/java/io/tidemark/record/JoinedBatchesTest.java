@@ -32,7 +32,7 @@ class JoinedBatchesTest {
   }
 
   @Test
-  void others_are_copied() {
+  void batches_that_are_not_adjacent_in_memory_are_copied() {
     RecordBatch elsewhere = RecordBatch.at(one, 0);
 
     List<RecordBatch> withGap = List.of(ofEvent.get(0), ofEvent.get(2));
@@ -47,7 +47,7 @@ class JoinedBatchesTest {
   }
 
   @Test
-  void what_is_read_only_or_not_in_the_heap_is_copied() {
+  void read_only_and_direct_buffers_are_copied() {
     ByteBuffer direct = ByteBuffer.allocateDirect(event.limit()).put(event.duplicate()).flip();
 
     assertEquals(event, RecordBatches.join(RecordBatches.list(direct)));

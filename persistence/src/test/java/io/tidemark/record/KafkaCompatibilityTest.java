@@ -35,7 +35,7 @@ class KafkaCompatibilityTest {
 
   @ParameterizedTest
   @EnumSource
-  void kafkaReadsWhatWeBuild(Compression compression) {
+  void kafka_reads_batches_built_by_tidemark(Compression compression) {
     ByteBuffer ours =
         Batches.builder(compression, Batches.samples())
             .producer(9, (short) 3, 11)
@@ -56,7 +56,7 @@ class KafkaCompatibilityTest {
 
   @ParameterizedTest
   @EnumSource
-  void weReadWhatKafkaBuilds(Compression compression) {
+  void tidemark_reads_batches_built_by_kafka(Compression compression) {
     MemoryRecordsBuilder kafka = kafkaBuilder(compression, 9, (short) 3, 11, false, false);
     appendSamples(kafka);
 
@@ -102,7 +102,7 @@ class KafkaCompatibilityTest {
 
   @ParameterizedTest
   @CsvSource({"0", "11", "2147483646", "2147483647", "2147483642"})
-  void sequencesWrapAsKafkas(int baseSequence) {
+  void sequence_numbers_wrap_around_as_in_kafka(int baseSequence) {
     ByteBuffer ours =
         Batches.builder(Compression.NONE, Batches.samples())
             .producer(9, (short) 3, baseSequence)

@@ -18,14 +18,14 @@ class ProducedBatchesTest {
 
   @ParameterizedTest
   @EnumSource
-  void whatABuilderMakesIsAccepted(Compression compression) {
+  void batches_from_the_builder_are_accepted(Compression compression) {
     ByteBuffer batch = Batches.batch(compression, "a", "b", "c");
 
     RecordBatches.validateProduced(Batches.concatenated(batch, batch), LIMIT);
   }
 
   @Test
-  void nothingIsNotAProduceRequest() {
+  void a_produce_request_without_batches_is_rejected() {
     assertEquals(List.of(), RecordBatches.list(ByteBuffer.allocate(0)));
     assertRefused("no batch", ByteBuffer.allocate(0));
   }
@@ -49,7 +49,7 @@ class ProducedBatchesTest {
 
   @ParameterizedTest
   @EnumSource
-  void aProducerSendsEveryOffset(Compression compression) {
+  void a_produced_batch_must_have_no_offset_gaps(Compression compression) {
     ByteBuffer batch = Batches.batch(compression, "a", "b");
     batch.putInt(BatchLayout.LAST_OFFSET_DELTA, 2);
 

@@ -22,7 +22,7 @@ import net.jqwik.api.constraints.Size;
 class RecordBatchPropertiesTest {
 
   @Property(tries = 300)
-  void whatIsAppendedIsReadBack(
+  void appended_records_are_read_back(
       @ForAll Compression compression,
       @ForAll("records") List<Record> records,
       @ForAll @LongRange(min = 0, max = Long.MAX_VALUE - 100) long baseOffset) {
@@ -132,7 +132,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 100)
-  void stampingNumbersACopyAndKeepsItValid(
+  void stamping_sets_offsets_on_a_copy_and_keeps_it_valid(
       @ForAll Compression compression,
       @ForAll @Size(min = 1, max = 4) List<@Size(min = 1, max = 5) List<String>> values,
       @ForAll @LongRange(min = 0, max = Long.MAX_VALUE / 2) long baseOffset,

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class VarintTest {
 
   @Test
-  void sizes_are_those_that_are_written() {
+  void computed_sizes_match_the_written_bytes() {
     for (int bits = 0; bits < Long.SIZE; bits++) {
       for (long around = -2; around <= 2; around++) {
         long value = (1L << bits) + around;

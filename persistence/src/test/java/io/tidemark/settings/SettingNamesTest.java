@@ -25,7 +25,7 @@ class SettingNamesTest {
         "tidemark.broker.idd | tidemark.broker.id",
         "tidemark.journal.os.flush-polici | tidemark.journal.os.flush-policy"
       })
-  void a_slip_is_told_with_what_was_meant(String slip, String closestMatch) {
+  void a_misspelled_setting_is_reported_with_a_suggestion(String slip, String closestMatch) {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class, () -> SettingNames.check(config(slip + " = 1")));
@@ -35,7 +35,7 @@ class SettingNamesTest {
   }
 
   @Test
-  void a_slip_in_a_system_property_is_reported_but_not_a_property_of_the_application() {
+  void a_misspelled_system_property_is_reported_but_an_application_property_is_not() {
     System.setProperty("tidemark.storage.directry", "data");
     System.setProperty("tidemark.shop.region", "north");
     try {
@@ -54,7 +54,7 @@ class SettingNamesTest {
   }
 
   @Test
-  void every_unknown_name_is_told() {
+  void every_unknown_setting_is_reported() {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,
@@ -74,7 +74,7 @@ class SettingNamesTest {
   }
 
   @Test
-  void a_slip_in_a_plugin_with_a_quoted_name_is_told() {
+  void a_misspelled_setting_in_a_plugin_with_a_quoted_name_is_reported() {
     IllegalArgumentException refused =
         assertThrows(
             IllegalArgumentException.class,
@@ -84,7 +84,7 @@ class SettingNamesTest {
   }
 
   @Test
-  void names_are_known_on_a_thread_whose_class_loader_knows_nothing() {
+  void setting_names_are_found_with_an_empty_context_class_loader() {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     Config config = config("");

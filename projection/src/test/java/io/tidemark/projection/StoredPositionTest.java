@@ -21,7 +21,7 @@ class StoredPositionTest {
     "41, 42, -1",
     "999999999999999999@999999999, 1000000000000000000, 999999999"
   })
-  void reading_goes_on_behind_what_is_stored(String stored, long next, int lastEpoch) {
+  void reading_resumes_after_the_stored_position(String stored, long next, int lastEpoch) {
     StoredPosition position = StoredPosition.parse(PARTITION, stored);
 
     assertEquals(new Start.At(next, lastEpoch), position.next());
@@ -43,7 +43,7 @@ class StoredPositionTest {
         "９@3",
         "99999999999999999999"
       })
-  void anything_else_is_refused_with_what_it_should_be(String stored) {
+  void a_malformed_position_is_rejected_with_the_expected_format(String stored) {
     IllegalArgumentException failure =
         assertThrows(IllegalArgumentException.class, () -> StoredPosition.parse(PARTITION, stored));
 

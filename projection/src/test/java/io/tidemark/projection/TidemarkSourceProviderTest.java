@@ -182,7 +182,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void a_projection_goes_on_behind_what_it_has_stored() throws Exception {
+  void a_projection_resumes_after_its_stored_offset() throws Exception {
     TIDEMARK.createTopic("resumed", 1);
     write("resumed", 0, 10);
     ActorRef<ProjectionBehavior.Command> projection = runOneByOne("resumed");
@@ -217,7 +217,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void what_an_operator_stores_or_clears_is_where_a_projection_goes_on() throws Exception {
+  void a_projection_resumes_at_the_offset_that_an_operator_sets_or_clears() throws Exception {
     TIDEMARK.createTopic("managed", 1);
     write("managed", 0, 10);
     runOneByOne("managed");
@@ -253,7 +253,7 @@ class TidemarkSourceProviderTest {
   }
 
   @Test
-  void records_that_are_gone_are_a_failure_and_no_gap() throws Exception {
+  void deleted_records_fail_the_projection_instead_of_being_skipped() throws Exception {
     TIDEMARK.createTopic("gone", 1);
     write("gone", 0, 10);
     await(TIDEMARK.client().admin().deleteRecords("gone", 0, 8));

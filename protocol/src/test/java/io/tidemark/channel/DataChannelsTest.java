@@ -174,7 +174,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void what_arrives_is_handled_on_the_thread_that_has_read_it() {
+  void a_received_message_is_handled_on_the_thread_that_read_it() {
     TestProbe<String> threads = answering.createTestProbe();
     ActorRef<ReplicaMessage> replica =
         answering.spawn(
@@ -199,7 +199,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void a_node_that_comes_back_elsewhere_is_connected_to_again() {
+  void a_channel_reconnects_to_a_node_that_returns_at_another_address() {
     TestProbe<Reply> probe = requesting.createTestProbe();
     DataChannels channels = DataChannels.get(requesting.system());
     ActorTestKit node = start("node", NO_OTHER_WAY + REMOTE.formatted(0));
@@ -236,7 +236,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void a_port_that_is_another_nodes_by_now_is_not_taken_for_the_one_that_was_meant() {
+  void a_port_now_used_by_another_node_is_not_mistaken_for_the_intended_node() {
     TestProbe<Reply> probe = one.createTestProbe();
     ActorRef<ReplicaMessage> replica = seenFrom(one, other, echo(other));
     DataChannels channels = DataChannels.get(one.system());
@@ -249,7 +249,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void who_speaks_another_language_is_cut_off_and_disturbs_nobody() throws IOException {
+  void a_peer_with_another_protocol_is_disconnected_without_affecting_others() throws IOException {
     TestProbe<Reply> probe = requesting.createTestProbe();
     DataChannels channels = DataChannels.get(requesting.system());
     ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
@@ -307,7 +307,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void there_are_none_when_switched_off_or_beside_a_test_transport() {
+  void channels_are_not_used_when_disabled_or_with_a_test_transport() {
     for (String setting :
         new String[] {
           "tidemark.data-connections = off", "akka.remote.artery.advanced.test-mode = on"
@@ -335,7 +335,7 @@ class DataChannelsTest {
   }
 
   @Test
-  void a_failure_text_that_no_head_has_room_for_goes_by_the_transport() {
+  void an_error_text_too_long_for_the_frame_header_is_sent_over_the_actor_transport() {
     TestProbe<Reply> warmUp = one.createTestProbe();
     TestProbe<Reply> probe = one.createTestProbe();
     DataChannels channels = DataChannels.get(one.system());

@@ -82,7 +82,7 @@ class FramingTest {
   }
 
   @Test
-  void what_is_sent_arrives_whole_and_in_order_however_the_socket_cuts_it() throws IOException {
+  void frames_arrive_whole_and_in_order_however_the_socket_splits_them() throws IOException {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
       Random random = new Random(seed);
       List<ByteBuffer> sent = new ArrayList<>();
@@ -135,7 +135,7 @@ class FramingTest {
   }
 
   @Test
-  void a_peer_that_takes_nothing_fills_no_memory() throws IOException {
+  void a_peer_that_does_not_read_cannot_exhaust_memory() throws IOException {
     Stingy none = new Stingy(new Random(1));
     Outbox outbox = new Outbox(none, null);
     ByteBuffer mebibyte = ByteBuffer.allocate(1 << 20);
@@ -154,7 +154,7 @@ class FramingTest {
   }
 
   @Test
-  void a_greeting_of_another_program_or_version_is_told_apart() {
+  void a_handshake_from_another_program_or_version_is_detected() {
     Frames.Hello hello = new Frames.Hello("data", "akka://a@host:1", "akka://b@host:2", "nonce");
     ByteBuffer body = Frames.hello(hello).head().position(5).slice();
 

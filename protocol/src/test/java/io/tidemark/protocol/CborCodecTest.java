@@ -46,7 +46,7 @@ class CborCodecTest {
   private static final CborCodec<Later> LATER = new CborCodec<>("place", Later.class, Map.of());
 
   @Test
-  void a_later_release_reads_what_lacks_its_fields() {
+  void a_later_release_reads_data_that_lacks_its_new_fields() {
     byte[] old = TODAY.encode(new Placed("a", new Point(1, 2)));
 
     assertEquals(new PlacedLater("a", new PointLater(1, 2, ""), List.of(), 0), LATER.decode(old));

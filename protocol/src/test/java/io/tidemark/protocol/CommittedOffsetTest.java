@@ -20,7 +20,7 @@ class CommittedOffsetTest {
   }
 
   @Test
-  void the_newer_epoch_is_further_whatever_its_offset() {
+  void a_newer_epoch_is_further_regardless_of_its_offset() {
     assertTrue(at(3, 4).isBeyond(at(90, 2)));
     assertFalse(at(90, 2).isBeyond(at(3, 4)));
     assertEquals(at(3, 4), CommittedOffset.further(at(90, 2), at(3, 4)));

@@ -16,7 +16,7 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void idle_strangers_replace_each_other_and_not_a_client_from_elsewhere() {
+  void idle_unauthenticated_connections_evict_each_other_but_not_a_client_from_another_address() {
     ConnectionLimits<Integer> limits =
         new ConnectionLimits<>(new ConnectionLimits.Maximum(1_000, 1_000));
     limits.add(0, host(1));

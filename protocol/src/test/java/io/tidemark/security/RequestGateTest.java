@@ -70,7 +70,7 @@ class RequestGateTest {
   }
 
   @Test
-  void what_is_not_allowed_goes_no_further_and_the_answer_says_what_it_was() {
+  void an_unauthorized_request_is_not_forwarded_and_the_error_names_the_denied_operation() {
     RequestGate closed = gate(false);
     ListOffsetsRequest list = new ListOffsetsRequest(ORDERS, 1, Position.LATEST, -1);
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ControlMessageTest {
 
   @Test
-  void only_control_messages_are_made_of_what_a_peer_sends() {
+  void only_control_messages_are_deserialized_from_a_peer() {
     ActorTestKit kit = ActorTestKit.create();
     try {
       ControlSerializer serializer =

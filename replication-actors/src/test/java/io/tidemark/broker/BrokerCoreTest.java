@@ -139,7 +139,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_log_that_never_recovers_is_tried_ever_more_seldom_and_told_of_once() {
+  void a_log_that_never_recovers_is_retried_with_backoff_and_reported_once() {
     give(new BrokerInput.ReplicaFailed(BAD, 1, "a bit flipped", false));
     apply(led(BAD, 2, List.of(SELF)));
     int tries = 0;

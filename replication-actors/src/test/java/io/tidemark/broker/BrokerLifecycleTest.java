@@ -39,7 +39,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void it_registers_until_it_is_answered_with_the_same_incarnation() {
+  void a_broker_retries_registration_with_the_same_incarnation_until_it_gets_a_response() {
     Ask first = ask(0);
     assertTrue(broker.due(0, SECOND / 2).isEmpty());
 
@@ -50,7 +50,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void once_registered_its_heartbeats_tell_how_much_metadata_it_knows() {
+  void heartbeats_of_a_registered_broker_carry_its_metadata_offset() {
     register();
 
     assertEquals(new Heartbeat(1, 5, 7, false), ask(0).request());
@@ -58,7 +58,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void an_answer_to_a_request_that_was_given_up_is_not_taken() {
+  void a_response_to_an_abandoned_request_is_ignored() {
     Ask lost = ask(0);
     ask(SECOND);
 
@@ -68,7 +68,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void it_asks_again_at_once_when_the_controller_moved() {
+  void a_broker_retries_at_once_when_the_controller_changes() {
     ask(0);
 
     broker.askAgain(1);
@@ -77,7 +77,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_controller_that_does_not_know_it_any_more_gets_a_new_incarnation() {
+  void a_broker_unknown_to_the_controller_registers_with_a_new_incarnation() {
     register();
 
     answer(ask(0), new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, "another one"), 0);
@@ -89,7 +89,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void it_is_gone_only_when_the_controller_lets_it_go() {
+  void a_broker_shuts_down_only_when_the_controller_allows_it() {
     register();
     broker.leave(0);
 
@@ -104,7 +104,7 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void one_that_was_never_registered_has_nothing_to_hand_over() {
+  void a_broker_that_never_registered_has_nothing_to_hand_over() {
     broker.leave(0);
 
     assertEquals(Phase.GONE, broker.phase());

@@ -52,7 +52,7 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_process_that_this_node_saw_end_has_no_lease_once_it_is_fenced() {
+  void a_process_whose_exit_this_node_observed_has_no_lease_once_it_is_fenced() {
     sessions.processEnded(FIRST);
     change(FIRST, false, false, 0);
     assertFalse(sessions.isOver(FIRST, 0), "the quorum decides");
@@ -61,7 +61,7 @@ class EndedSessionsTest {
   }
 
   @Test
-  void metadata_from_before_say_nothing() {
+  void stale_metadata_ends_no_session() {
     change(FIRST, false, false, 0);
     change(SECOND, false, false, 0);
     offset = 0;

@@ -34,7 +34,7 @@ class LogRepairsTest {
   }
 
   @Test
-  void a_log_is_kept_as_long_as_anybody_may_count_on_it() {
+  void a_damaged_log_is_kept_while_the_partition_may_still_need_it() {
     repairs.found(ID);
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
@@ -51,7 +51,7 @@ class LogRepairsTest {
   }
 
   @Test
-  void a_replica_stays_down_until_its_log_is_out_of_the_way() {
+  void a_replica_stays_offline_until_its_damaged_log_is_set_aside() {
     repairs.found(ID);
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
 
@@ -66,7 +66,7 @@ class LogRepairsTest {
   }
 
   @Test
-  void a_full_disk_gets_the_room_of_the_old_log_back_while_another_replica_has_all_records() {
+  void the_old_log_is_deleted_on_a_full_disk_if_another_replica_has_all_records() {
     repairs.found(ID);
     repairs.isQuarantined(ID);
 

@@ -61,7 +61,7 @@ class ReplicaViewsTest {
   }
 
   @Test
-  void a_replica_is_told_once_what_the_metadata_says() {
+  void a_replica_receives_its_metadata_state_once() {
     topic();
 
     PartitionView view = views.due(image, 0, 0).get(PARTITION);
@@ -73,7 +73,7 @@ class ReplicaViewsTest {
   }
 
   @Test
-  void what_was_not_confirmed_is_told_again() {
+  void an_unconfirmed_update_is_resent() {
     topic();
     views.due(image, 0, 0);
 
@@ -82,7 +82,7 @@ class ReplicaViewsTest {
   }
 
   @Test
-  void every_change_is_told() {
+  void every_metadata_change_is_sent_to_the_replica() {
     topic();
     views.confirmed(PARTITION, views.due(image, 0, 0).get(PARTITION));
 
@@ -92,14 +92,14 @@ class ReplicaViewsTest {
   }
 
   @Test
-  void nothing_is_told_before_the_metadata_knows_this_incarnation() {
+  void no_update_is_sent_before_the_metadata_contains_this_incarnation() {
     topic();
 
     assertTrue(views.due(image, 9, 0).isEmpty());
   }
 
   @Test
-  void a_replica_that_failed_is_told_anew() {
+  void a_failed_replica_receives_its_state_again() {
     topic();
     views.confirmed(PARTITION, views.due(image, 0, 0).get(PARTITION));
 
@@ -124,7 +124,7 @@ class ReplicaViewsTest {
   }
 
   @Test
-  void a_replica_that_is_not_assigned_here_any_more_goes_until_it_is_gone() {
+  void removal_of_an_unassigned_replica_is_retried_until_it_is_confirmed() {
     topic();
     views.due(image, 0, 0);
     views.obsolete(image, 0, 0).forEach(views::removed);
@@ -153,28 +153,28 @@ class ReplicaViewsTest {
   }
 
   @Test
-  void data_of_a_replica_that_was_moved_away_while_this_broker_was_down_goes() {
+  void data_of_a_replica_reassigned_while_this_broker_was_down_is_deleted() {
     topic();
 
     assertEquals(List.of(STORED), views.obsolete(image, 0, 0));
   }
 
   @Test
-  void data_of_a_topic_that_this_cluster_does_not_know_stays() {
+  void data_of_a_topic_unknown_to_this_cluster_is_kept() {
     topic();
 
     assertFalse(views.obsolete(image, 0, 0).contains(FOREIGN));
   }
 
   @Test
-  void nothing_goes_before_the_metadata_knows_this_incarnation() {
+  void no_replica_is_removed_before_the_metadata_contains_this_incarnation() {
     topic();
 
     assertEquals(List.of(), views.obsolete(image, 9, 0));
   }
 
   @Test
-  void older_metadata_than_was_seen_removes_nothing_and_tells_nothing() {
+  void stale_metadata_causes_no_removal_and_no_update() {
     register(1, FRAME);
     MetadataImage older = image;
     register(2, FRAME);

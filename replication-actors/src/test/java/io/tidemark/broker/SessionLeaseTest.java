@@ -24,7 +24,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void it_lasts_from_the_question_and_ends_before_the_session() {
+  void the_lease_starts_at_the_request_and_expires_before_the_session() {
     lease.due(100 * MS);
     lease.answered(1, CONFIRMED, 900 * MS);
 
@@ -33,7 +33,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void it_is_asked_for_again_in_time() {
+  void the_lease_is_renewed_before_it_expires() {
     lease.due(0);
     lease.answered(1, CONFIRMED, 5 * MS);
 
@@ -44,7 +44,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void a_late_answer_to_an_older_question_shortens_nothing() {
+  void a_late_response_to_an_older_request_does_not_shorten_the_lease() {
     lease.due(0);
     lease.due(400 * MS);
     lease.answered(2, CONFIRMED, 405 * MS);
@@ -54,7 +54,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void a_refusal_is_followed_by_another_question_soon() {
+  void a_rejected_lease_request_is_retried_soon() {
     lease.due(0);
     lease.answered(1, new Failed(ErrorCode.STALE_BROKER_EPOCH, "fenced"), 5 * MS);
 
@@ -62,7 +62,7 @@ class SessionLeaseTest {
   }
 
   @Test
-  void what_the_quorum_has_ended_never_comes_back() {
+  void a_lease_that_the_quorum_ended_is_never_renewed() {
     lease.due(0);
     lease.end();
     lease.answered(1, CONFIRMED, 5 * MS);

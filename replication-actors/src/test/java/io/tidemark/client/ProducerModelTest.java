@@ -16,7 +16,7 @@ class ProducerModelTest {
   private static final int STEPS = 600;
 
   @Test
-  void whatever_happens_records_are_in_order_written_once_and_each_is_told_what_became_of_it() {
+  void records_are_written_once_and_in_order_and_every_send_gets_a_result_under_any_fault() {
     System.out.println("ProducerModelTest: -Dtidemark.producer.seed=" + SEED);
     Random seeds = new Random(SEED);
     int acknowledged = 0;

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class ControllerCoreTest {
 
   @Test
-  void aRecordOfTheQuorumsOwnTakesAnOffsetAndChangesNothingElse() {
+  void a_quorum_control_record_takes_an_offset_and_changes_nothing_else() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     long offset = controller.image.nextOffset();
     controller.image = controller.image.apply(offset, new LeaderStarted(-1, 1));
@@ -84,7 +84,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void anAnswerWithoutAChangeWaitsForWhatItTellsOf() {
+  void a_response_without_a_change_waits_until_the_state_it_reports_is_committed() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.holdCommits();
     controller.post(new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of()));
@@ -95,7 +95,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aHeartbeatIsAnsweredAtOnceUnlessItTellsOfAChange() {
+  void a_heartbeat_is_answered_at_once_unless_it_reports_an_uncommitted_change() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
     controller.holdCommits();
     controller.post(new InitProducerId());
@@ -116,7 +116,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aConfirmedSessionLastsFromThenOn() {
+  void a_session_timeout_restarts_at_the_confirmation() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.now += SECOND;
     controller.ask(new ConfirmSession(1, new UUID(1, 1)));
@@ -163,7 +163,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aDeposedControllerFailsWhatWaits() {
+  void a_deposed_controller_fails_pending_requests() {
     ControllerFixture controller = new ControllerFixture();
     controller.holdCommits();
     long token = controller.post(new InitProducerId());

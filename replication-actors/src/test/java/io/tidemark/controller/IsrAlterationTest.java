@@ -111,7 +111,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void s25_a_retry_after_a_lost_response_is_told_that_the_partition_moved_on() {
+  void s25_a_retry_after_a_lost_response_is_rejected_as_outdated() {
     assertEquals(ErrorCode.NONE, controller.error(good));
     PartitionState applied = controller.state(partition);
     assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.error(good));

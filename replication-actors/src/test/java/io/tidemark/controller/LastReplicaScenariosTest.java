@@ -112,7 +112,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void s31_a_silent_replica_is_waited_for_but_not_for_ever() {
+  void s31_an_unclean_election_waits_for_a_silent_replica_until_a_timeout() {
     PartitionId partition = lostByAll();
     controller.logEnds(2, 5, 70);
     long asked = controller.now;

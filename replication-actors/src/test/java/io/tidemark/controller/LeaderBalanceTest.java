@@ -113,7 +113,7 @@ class LeaderBalanceTest {
   }
 
   @Test
-  void a_step_moves_a_bounded_number_and_the_next_one_goes_on() {
+  void each_step_moves_a_bounded_number_of_leaders_and_the_next_step_continues() {
     List<PartitionId> partitions = topic(300);
     restartInTurn(partitions);
     long misplaced = 300 - balanced(partitions);

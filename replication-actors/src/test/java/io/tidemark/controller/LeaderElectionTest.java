@@ -29,7 +29,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void whoLeavesAnIsrThatFallsBelowMinIsrStaysEligible() {
+  void a_replica_that_leaves_an_isr_below_min_isr_stays_eligible() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1, 2), List.of(), 1);
     PartitionState after = election(SAFE, 1, 3).leave(before, Set.of(2), true).orElseThrow();
     assertEquals(List.of(1), after.isr());
@@ -74,7 +74,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void nobodyLeadsWithoutALiveMemberOfIsrOrElr() {
+  void no_leader_is_elected_without_a_live_member_of_the_isr_or_elr() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1), -1);
     assertEquals(Optional.empty(), election(SAFE, 2, 3).elect(before));
   }

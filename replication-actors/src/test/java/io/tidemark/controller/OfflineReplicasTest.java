@@ -93,7 +93,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void an_older_incarnation_of_a_broker_has_no_say() {
+  void a_report_from_an_older_broker_incarnation_is_ignored() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     ReportReplicas old =
         new ReportReplicas(1, controller.epoch(1), List.of(partition), List.of(), List.of());
@@ -110,7 +110,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void a_leader_with_a_damaged_log_hands_over_and_is_counted_on_no_more() {
+  void a_leader_with_a_damaged_log_hands_over_and_is_no_longer_eligible() {
     PartitionId partition = controller.create("orders", 2, Map.of("min-insync-replicas", "2"));
     int leader = controller.state(partition).leader();
 
@@ -124,7 +124,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void the_last_replica_in_sync_is_never_given_up_whatever_its_log_is_like() {
+  void the_last_in_sync_replica_stays_in_the_isr_even_with_a_damaged_log() {
     PartitionId partition = controller.create("orders", 2, Map.of());
     int leader = controller.state(partition).leader();
     controller.state(partition).replicas().stream()
@@ -138,7 +138,7 @@ class OfflineReplicasTest {
   }
 
   @Test
-  void no_fetch_from_before_its_log_failed_counts_for_a_replica_that_is_back() {
+  void a_replica_that_comes_back_online_bumps_the_leader_epoch_to_fence_its_old_fetches() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     PartitionState before = controller.state(partition);
     int follower = before.leader() % 3 + 1;

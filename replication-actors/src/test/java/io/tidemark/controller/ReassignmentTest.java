@@ -110,7 +110,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void replicasThatAreInSyncAlreadyAreAllThatIsNeededToRemoveOthers() {
+  void removing_replicas_completes_at_once_if_the_target_replicas_are_in_sync() {
     on(0, 1, 2);
 
     reassign(2, 1);
@@ -181,7 +181,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void thereMayBeNothingToCancel() {
+  void cancelling_fails_when_no_reassignment_is_in_progress() {
     on(0, 1);
     assertEquals(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, cancel());
   }
@@ -213,7 +213,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void theOrderAloneMayChange() {
+  void a_reassignment_can_change_only_the_replica_order() {
     on(0, 1, 2);
 
     reassign(2, 1, 0);
@@ -224,7 +224,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void unknownRepeatedAndNoBrokersAreRefused() {
+  void unknown_duplicate_and_empty_broker_lists_are_rejected() {
     on(0, 1, 2);
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(0, 9));
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(0, 0));
@@ -235,7 +235,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void whatTheControllerDoesNotKnowIsRefused() {
+  void reassigning_an_unknown_partition_is_rejected() {
     on(0, 1, 2);
     refusesUnknown("partition 1 does not exist; the topic has partitions 0 to 0", "orders", 1);
     refusesUnknown("partition -1 does not exist; the topic has partitions 0 to 0", "orders", -1);
@@ -250,7 +250,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void aReassignmentThatWouldLeaveNobodyWithAllRecordsIsRefused() {
+  void a_reassignment_that_would_leave_no_complete_replica_is_rejected() {
     on(0, 1);
     reassign(0, 1, 3);
     inSync(List.of(0, 1, 3));

@@ -85,7 +85,7 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void theSameArgumentsPlaceTheSame() {
+  void placement_is_deterministic() {
     List<Broker> brokers = racks("a", "b", "a", "b");
     assertEquals(
         new ReplicaPlacement(brokers).place(9, 3, -7, Integer.MAX_VALUE),

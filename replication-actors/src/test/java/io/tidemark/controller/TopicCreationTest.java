@@ -43,7 +43,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void namesAreKafkas() {
+  void topic_names_follow_the_rules_of_kafka() {
     assertEquals(ErrorCode.NONE, error("a.b_c-D9", 1, 1, Map.of()));
     assertEquals(ErrorCode.NONE, error("x".repeat(249), 1, 1, Map.of()));
     for (String name : List.of("", ".", "..", "a b", "a/b", "ä", "x".repeat(250))) {
@@ -52,7 +52,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void theTopicOfTheGroupsComesOnceWithAsManyReplicasAsThereAreToBeAndByNobodyElse() {
+  void the_group_offsets_topic_is_created_once_internally_with_its_full_replication_factor() {
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, error(TopicName.GROUPS, 1, 1, Map.of()));
     ControllerFixture young = ControllerFixture.withBrokers(1, 2);
     assertEquals(
@@ -99,13 +99,13 @@ class TopicCreationTest {
   }
 
   @Test
-  void aTopicThatNobodyCouldLeadIsRefusedForNow() {
+  void creating_a_topic_without_a_possible_leader_fails_with_a_retriable_error() {
     List.of(1, 2, 3).forEach(controller::die);
     assertEquals(ErrorCode.LEADER_NOT_AVAILABLE, error("orders", 1, 1, Map.of()));
   }
 
   @Test
-  void aWrongSettingIsNamedWithItsValueAndWhatIsAllowed() {
+  void an_invalid_setting_is_reported_with_its_value_and_the_allowed_values() {
     for (Map.Entry<String, String> wrong :
         Map.of(
                 TopicConfig.MIN_INSYNC_REPLICAS,
@@ -149,7 +149,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void whatATopicDoesNotSayIsWrittenIntoItFromTheDefaultsOfThatMoment() {
+  void unset_topic_settings_are_stored_with_the_defaults_at_creation_time() {
     MetadataBatchBuilder changes = new MetadataBatchBuilder(controller.image);
 
     TopicCreation.create(
@@ -183,7 +183,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void beforeAnyBrokerIsUpATopicCanBeAskedForAgainLater() {
+  void creating_a_topic_before_any_broker_is_up_fails_with_a_retriable_error() {
     ControllerFixture empty = ControllerFixture.withBrokers();
     assertEquals(
         ErrorCode.LEADER_NOT_AVAILABLE,

@@ -20,7 +20,7 @@ class UnlimitedRetentionTest {
   }
 
   @Test
-  void the_first_topic_that_keeps_its_records_for_ever_is_warned_of() {
+  void the_first_topic_with_unlimited_retention_causes_a_warning() {
     create("orders", Map.of());
     create("clicks", Map.of());
 

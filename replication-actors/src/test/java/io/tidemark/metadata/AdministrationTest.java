@@ -105,7 +105,7 @@ class AdministrationTest {
   }
 
   @Test
-  void the_topic_of_the_groups_stays_as_it_is() {
+  void the_group_offsets_topic_cannot_be_deleted() {
     UUID id = cluster.topicId();
     succeeds(new CreateInternalTopic(TopicName.GROUPS, id, 1, 3));
     changesNothing(ErrorCode.INVALID_TOPIC_EXCEPTION, new DeleteTopic(TopicName.GROUPS, id));

@@ -91,7 +91,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void theNameOfTheKindIsNotTheNameOfTheClass() {
+  void a_record_is_encoded_with_its_kind_name_instead_of_its_class_name() {
     String text =
         new String(MetadataRecordCodec.encode(ONE_OF_EACH.get(2)), StandardCharsets.ISO_8859_1);
     assertTrue(text.contains("broker-fenced"));
@@ -123,7 +123,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void whatIsNotARecordIsRefused() {
+  void bytes_that_are_not_a_record_are_rejected() {
     byte[] whole = MetadataRecordCodec.encode(ONE_OF_EACH.get(1));
     assertTrue(refusal(new byte[0]).contains("empty"));
     for (int length = 1; length < whole.length; length++) {

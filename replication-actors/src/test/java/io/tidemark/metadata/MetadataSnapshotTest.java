@@ -40,7 +40,7 @@ class MetadataSnapshotTest {
   }
 
   @Test
-  void a_controller_goes_on_from_it_as_if_it_had_read_all_records() {
+  void a_controller_restored_from_a_snapshot_behaves_as_if_it_had_read_all_records() {
     PartitionId partition = controller.create("orders", 3, Map.of());
     MetadataImage image = loaded();
 
@@ -52,7 +52,7 @@ class MetadataSnapshotTest {
   }
 
   @Test
-  void a_damaged_one_is_refused() {
+  void a_damaged_snapshot_is_rejected() {
     ByteBuffer content = MetadataSnapshot.of(controller.image);
     content.put(content.limit() - 3, (byte) (content.get(content.limit() - 3) + 1));
 

@@ -65,7 +65,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void no_message_leads_to_an_epoch_that_elections_cannot_have_reached() {
+  void no_message_raises_the_epoch_to_an_implausible_value() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     long sent = member.sent(FetchRequest.class).get(0).requestId();
     for (QuorumInput message :
@@ -92,7 +92,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void an_observer_asks_its_leader_again_after_an_answer_of_an_epoch_out_of_reach() {
+  void an_observer_retries_its_leader_after_a_response_with_an_implausible_epoch() {
     LoneMember observer = LoneMember.restarted(directory(9), knewLeader(5, 3));
     long sent = observer.sent(FetchRequest.class).get(0).requestId();
 
@@ -104,7 +104,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void the_same_epoch_out_of_reach_is_reported_once() {
+  void the_same_implausible_epoch_is_reported_once() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     QuorumInput begin =
         new QuorumInput.BeginArrived(new BeginQuorumEpoch(NEAR_THE_END, 2, directory(1)));
@@ -114,7 +114,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void a_member_with_a_damaged_epoch_says_so_and_does_not_stand() {
+  void a_member_with_a_damaged_epoch_reports_it_and_does_not_become_a_candidate() {
     LoneMember member = LoneMember.restartedWith(records(7, 0, 1, 1), knewLeader(NEAR_THE_END, 2));
     String report = member.replica(Report.class).get(0).message();
     assertTrue(report.contains("epoch " + NEAR_THE_END), report);
@@ -166,7 +166,7 @@ class EpochLimitsTest {
   }
 
   @Test
-  void one_voter_with_a_damaged_epoch_stops_nobody_and_takes_part_again_when_it_is_repaired() {
+  void a_voter_with_a_damaged_epoch_does_not_block_the_quorum_and_rejoins_after_repair() {
     QuorumSimulation simulation = withRecords();
     int hit = simulation.leader().id;
     damage(simulation, hit);

@@ -77,7 +77,7 @@ class LeadingTest {
   }
 
   @Test
-  void appendsThatMeetABusyDiskGoTogether() {
+  void appends_are_batched_while_the_disk_is_busy() {
     LoneMember leader = LoneMember.leading();
     leader.flushesAtOnce = false;
     leader.give(append(1, 2));
@@ -92,7 +92,7 @@ class LeadingTest {
   }
 
   @Test
-  void whatIsNotFlushedHereDoesNotCountEither() {
+  void unflushed_records_of_the_leader_do_not_count_towards_the_commit() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(2, directory(2), 1));
     leader.flushesAtOnce = false;
@@ -113,7 +113,7 @@ class LeadingTest {
   }
 
   @Test
-  void silentVotersAreToldOfTheirLeaderAgain() {
+  void the_leader_resends_begin_quorum_epoch_to_silent_voters() {
     LoneMember leader = LoneMember.leading();
     assertEquals(2, leader.all(QuorumEffect.SendBegin.class).size());
     leader.give(fetched(2, directory(2), 0));
@@ -134,7 +134,7 @@ class LeadingTest {
   }
 
   @Test
-  void aLeaderWhoseDiskFailsLeadsNoMoreAndSaysNothing() {
+  void a_leader_whose_disk_fails_loses_leadership_and_stops_responding() {
     LoneMember leader = LoneMember.leading();
     leader.give(new QuorumInput.LogFailed());
     assertEquals(1, leader.only(QuorumEffect.LostLeadership.class).epoch());
@@ -143,7 +143,7 @@ class LeadingTest {
   }
 
   @Test
-  void aCutBelowTheHighWatermarkIsFatal() {
+  void a_truncation_below_the_high_watermark_is_fatal() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(5, 0, 5, 4));
     FetchResponse diverging = FetchResponse.of(2, 0, 3, 5).divergingAt(4, 2);
     member.give(new QuorumInput.Answered(1, diverging));
@@ -154,7 +154,7 @@ class LeadingTest {
   }
 
   @Test
-  void aCutAboveTheHighWatermarkIsMade() {
+  void a_truncation_above_the_high_watermark_is_applied() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(4, 0, 5, 3));
     FetchResponse diverging = FetchResponse.of(3, 0, 3, 5).divergingAt(4, 4);
     member.give(new QuorumInput.Answered(1, diverging));

@@ -18,7 +18,7 @@ class ManualBootstrapTest {
   private final LoneMember member = LoneMember.withEmptyDisk("host1:1", Bootstrap.MANUAL);
 
   @Test
-  void one_voter_forms_the_quorum_alone_when_it_is_told_to() {
+  void one_voter_forms_the_quorum_alone_on_command() {
     member.pass(1_000);
     assertEquals(List.of(), member.core.voters());
 
@@ -42,7 +42,7 @@ class ManualBootstrapTest {
 
   /** It has lost its disk, and an operator takes that for a first start. */
   @Test
-  void a_quorum_that_another_voter_knows_is_joined_instead_of_a_second_one_formed() {
+  void a_voter_joins_an_existing_quorum_instead_of_forming_a_second_one() {
     List<Voter> existing = VOTERS.subList(1, 3);
     member.pass(100);
     member.give(new QuorumInput.CreateRequested());

@@ -111,7 +111,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void s46_what_an_isolated_leader_appends_is_not_committed_and_goes_when_it_returns() {
+  void s46_appends_of_an_isolated_leader_are_not_committed_and_are_truncated_when_it_returns() {
     QuorumSimulation simulation = withLeader(46, 3, 0);
     Node isolated = simulation.leader();
     long before = isolated.core.highWatermark();
@@ -181,7 +181,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void aFalseSuspicionDisturbsNobody() {
+  void a_false_suspicion_does_not_disturb_the_quorum() {
     QuorumSimulation simulation = withLeader(48, 3, 1);
     Node leader = simulation.leader();
     simulation.give(follower(simulation), new QuorumInput.Suspected(leader.id));
@@ -202,7 +202,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void nobodyFormsUntilAllVotersAreThere() {
+  void no_quorum_forms_until_all_voters_are_present() {
     QuorumSimulation simulation = new QuorumSimulation(2, 3, 1);
     simulation.crash(3);
     simulation.run(10_000);
@@ -228,7 +228,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void a_voter_that_has_moved_to_another_address_leads_and_everybody_follows() {
+  void a_voter_that_moved_to_another_address_leads_and_all_members_follow() {
     QuorumSimulation simulation = withLeader(5, 3, 1);
     Node moved = follower(simulation);
     simulation.crash(moved.id);

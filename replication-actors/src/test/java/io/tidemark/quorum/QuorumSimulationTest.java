@@ -48,7 +48,7 @@ class QuorumSimulationTest {
   }
 
   @Test
-  void members_that_lag_follow_again_whatever_snapshots_they_load() {
+  void lagging_members_follow_again_after_loading_any_snapshot() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       QuorumSettings settings = seed % 2 == 0 ? MANY_SNAPSHOTS : ONE_BATCH_A_FETCH;
       QuorumSimulation simulation = new QuorumSimulation(seed, 3, 1, settings);

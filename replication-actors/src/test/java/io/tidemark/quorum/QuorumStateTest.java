@@ -32,7 +32,7 @@ class QuorumStateTest {
           STOPPED, EnumSet.noneOf(QuorumState.class));
 
   @Test
-  void everyLegalWayIsOpenAndEveryOtherOneThrows() {
+  void legal_state_transitions_succeed_and_all_others_throw() {
     for (QuorumState from : QuorumState.values()) {
       for (QuorumState to : QuorumState.values()) {
         if (WAYS.get(from).contains(to)) {
@@ -48,7 +48,7 @@ class QuorumStateTest {
   }
 
   @Test
-  void nobodyLeadsWithoutHavingStoodAndNobodyStandsWithoutHavingAsked() {
+  void a_leader_must_have_been_a_candidate_and_a_candidate_must_have_requested_pre_votes() {
     for (QuorumState from : QuorumState.values()) {
       if (from != CANDIDATE) {
         assertThrows(IllegalStateException.class, () -> from.to(LEADER));

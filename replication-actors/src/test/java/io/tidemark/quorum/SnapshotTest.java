@@ -71,7 +71,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aSnapshotIsFetchedInPiecesEachAtTheSizeThatIsThereAndTheLogStartsAnewAtItsEnd() {
+  void a_snapshot_is_fetched_in_chunks_and_the_log_restarts_at_its_end_offset() {
     LoneMember member = sentToTheSnapshot();
     FetchSnapshotRequest first = member.asked(FetchSnapshotRequest.class);
     assertEquals(FetchSnapshotRequest.LATEST, first.snapshotEnd());
@@ -117,7 +117,7 @@ class SnapshotTest {
   }
 
   @Test
-  void fetchingBeginsAnewWhenTheLeaderHasAnotherSnapshotByNow() {
+  void a_snapshot_fetch_restarts_when_the_leader_has_a_different_snapshot() {
     LoneMember member = sentToTheSnapshot();
     answered(member, piece(90, 0, 2));
     answered(member, FetchSnapshotResponse.failed(ErrorCode.SNAPSHOT_NOT_FOUND, 2, 4));
@@ -187,7 +187,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aLeaderSendsWhoIsBehindItsStartToTheSnapshot() {
+  void a_leader_redirects_a_follower_below_its_log_start_to_the_snapshot() {
     LoneMember leader = leadingWithSnapshot();
 
     assertEquals(ErrorCode.SNAPSHOT_NEEDED, errorOfFetch(leader, 1, 0));
@@ -197,7 +197,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aLogOfEpochsThatTheLeaderHasGivenUpCannotBeComparedAndNeedsTheSnapshot() {
+  void a_follower_whose_epochs_the_leader_has_deleted_needs_the_snapshot() {
     LoneMember leader = leadingWithSnapshot();
 
     assertEquals(ErrorCode.SNAPSHOT_NEEDED, errorOfFetch(leader, 4, -1));
@@ -289,7 +289,7 @@ class SnapshotTest {
   }
 
   @Test
-  void onlyWhatIsCommittedBecomesASnapshot() {
+  void a_snapshot_contains_only_committed_records() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 3));
 
     member.give(new QuorumInput.SnapshotMade(4, ByteBuffer.wrap(CONTENT)));
@@ -303,7 +303,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_late_snapshot_whose_voters_are_not_known_any_more_is_dropped() {
+  void a_late_snapshot_whose_voter_set_is_no_longer_known_is_dropped() {
     BatchesAppended change =
         new BatchesAppended(
             RecordBatches.stamp(VotersRecord.batch(LoneMember.VOTERS.subList(0, 2)), 3, 1), 3);
@@ -317,7 +317,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_leader_whose_disk_is_always_busy_takes_its_snapshot_all_the_same() {
+  void a_leader_takes_its_snapshot_even_if_its_disk_is_always_busy() {
     LoneMember leader = LoneMember.leading();
     leader.give(new QuorumInput.Asked(1, fetch(2, directory(2), 1, 1, 1)));
     leader.flushesAtOnce = false;
@@ -332,7 +332,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aFollowerGivesNothingUpBecauseItsLeaderHas() {
+  void a_follower_does_not_advance_its_log_start_to_that_of_the_leader() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();
 
@@ -342,7 +342,7 @@ class SnapshotTest {
   }
 
   @Test
-  void anEmptyMemberGetsTheStateThoughTheLogsBeginningIsGone() {
+  void an_empty_member_gets_the_state_although_the_start_of_the_log_is_deleted() {
     QuorumSettings settings = new QuorumSettings(500, 1_000, 400, 250, 50, 200, 64, 500);
     QuorumSimulation simulation = new QuorumSimulation(630, 3, 1, settings);
     simulation.crash(4);

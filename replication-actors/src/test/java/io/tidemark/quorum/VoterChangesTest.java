@@ -138,7 +138,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void theSameIdWithANewDirectoryIsAnotherVoterThatTheOldOneHasToMakeRoomFor() {
+  void a_voter_id_with_a_new_directory_is_added_only_after_the_old_voter_is_removed() {
     LoneMember leader = leading();
     Voter wiped = new Voter(3, new UUID(3, 3), "host3:1");
     acknowledges(leader, 3, wiped.directoryId(), 1);
@@ -156,7 +156,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void whatIsSoAlreadyIsAnsweredAtOnce() {
+  void a_voter_change_with_no_effect_is_answered_at_once() {
     LoneMember leader = leading();
 
     assertEquals(ErrorCode.NONE, answer(add(leader, LoneMember.VOTERS.get(1))));
@@ -197,7 +197,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aLeaderThatLosesItsMajorityDoesNotKnowWhatBecameOfTheChange() {
+  void a_voter_change_has_an_unknown_outcome_when_the_leader_loses_its_majority() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     add(leader, FOURTH);
@@ -215,7 +215,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void votersWhoseRecordIsCutCountNoMore() {
+  void truncating_a_voters_record_reverts_the_voter_set() {
     List<Voter> more = new ArrayList<>(LoneMember.VOTERS);
     more.add(FOURTH);
     BatchesAppended record =
@@ -239,7 +239,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aMemberThatDoesNotKnowYetThatItVotesGrantsItsVote() {
+  void a_member_grants_its_vote_before_it_learns_that_it_is_a_voter() {
     UUID own = new UUID(9, 9);
     LoneMember member = LoneMember.restarted(own);
     VoteRequest request = new VoteRequest(3, 2, directory(2), 1, own, 5, 9, false);

@@ -57,7 +57,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void one_of_two_voters_removes_itself_during_a_cut() {
+  void one_of_two_voters_removes_itself_during_a_network_partition() {
     QuorumSimulation simulation = withLeader(2);
 
     leaderRemovesItselfAlone(simulation);
@@ -91,7 +91,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void a_removed_voter_stands_until_its_removal_is_committed_but_does_not_vote_for_itself() {
+  void a_removed_voter_can_be_a_candidate_until_the_commit_but_does_not_count_its_own_vote() {
     LoneMember member = removed(3);
 
     member.pass(10_000);
@@ -107,7 +107,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void a_voter_whose_removal_is_committed_does_not_stand() {
+  void a_voter_whose_removal_is_committed_does_not_become_a_candidate() {
     LoneMember member = removed(4);
 
     member.pass(10_000);
@@ -116,7 +116,7 @@ class VoterRemovalTest {
   }
 
   @Test
-  void a_removal_that_leaves_no_living_majority_is_rejected_and_the_quorum_goes_on() {
+  void a_removal_that_leaves_no_live_majority_is_rejected_and_the_quorum_continues() {
     QuorumSimulation simulation = withLeader(3);
     Node leader = simulation.leader();
     int dead = leader.id % 3 + 1;

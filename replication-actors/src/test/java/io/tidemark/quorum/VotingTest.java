@@ -115,7 +115,7 @@ class VotingTest {
   }
 
   @Test
-  void aCandidacyGoesOnWhateverLeaderAMemberThatDoesNotVoteBelievesIn() {
+  void a_candidate_ignores_the_leader_that_a_non_voter_reports() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.give(new QuorumInput.Suspected(3)).pass(100);
 
@@ -129,7 +129,7 @@ class VotingTest {
   }
 
   @Test
-  void theFirstSuccessorStandsAtOnceWhenItsLeaderResigns() {
+  void the_first_successor_starts_an_election_at_once_when_its_leader_resigns() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member
         .give(new QuorumInput.EndArrived(new EndQuorumEpoch(5, 3, directory(1), List.of(1, 2))))
@@ -149,7 +149,7 @@ class VotingTest {
   }
 
   @Test
-  void a_member_asks_the_others_where_a_leader_is_that_it_does_not_know_as_a_voter() {
+  void a_member_asks_its_peers_for_the_address_of_a_leader_outside_its_voter_set() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
 
     member.give(new QuorumInput.BeginArrived(new BeginQuorumEpoch(6, 4, directory(1))));
@@ -164,7 +164,7 @@ class VotingTest {
   }
 
   @Test
-  void beginDoesNotCountAsASignOfLifeForAFollower() {
+  void begin_quorum_epoch_does_not_count_as_leader_liveness_for_a_follower() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member
         .pass(990)
@@ -174,7 +174,7 @@ class VotingTest {
   }
 
   @Test
-  void aCandidateThatLosesWaitsItsTimeOutOut() {
+  void a_losing_candidate_waits_for_its_election_timeout() {
     LoneMember member = LoneMember.restartedWith();
     member.pass(1_000).give(new QuorumInput.VoteAnswered(answer(2, 0, true, true)));
     assertEquals(1, member.core.epoch());
@@ -188,7 +188,7 @@ class VotingTest {
   }
 
   @Test
-  void aMemberStrandedAboveALivingLeaderStandsForARealElection() {
+  void a_member_with_a_higher_epoch_than_the_live_leader_starts_a_real_election() {
     LoneMember member = LoneMember.restartedWith(votedFor(6, 1));
     member.pass(1_000);
     VoteResponse refusal = new VoteResponse(ErrorCode.NONE, 2, 5, 3, false, true);
@@ -226,7 +226,7 @@ class VotingTest {
   }
 
   @Test
-  void aNonLeaderTellsWhomItFollowsInItsRefusal() {
+  void a_non_leader_includes_the_current_leader_in_its_rejection() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.give(new QuorumInput.Asked(1, fetch(2, directory(2), 5, 0, -1)));
     FetchResponse response = member.answers(FetchResponse.class).get(0);
@@ -237,7 +237,7 @@ class VotingTest {
   }
 
   @Test
-  void anObserverTakesNoEpochWithoutItsLeader() {
+  void an_observer_adopts_a_new_epoch_only_together_with_its_leader() {
     LoneMember member = LoneMember.restarted(new UUID(8, 8), knewLeader(5, 3));
     member.give(
         new QuorumInput.Answered(1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, -1, 9)));
@@ -251,7 +251,7 @@ class VotingTest {
   }
 
   @Test
-  void anObserverStrandedAboveALivingLeaderEndsItsEpoch() {
+  void an_observer_with_a_higher_epoch_than_the_live_leader_sends_end_quorum_epoch() {
     LoneMember member = LoneMember.restarted(new UUID(8, 8), votedFor(6, 1));
     member.pass(2_000);
     member.give(
@@ -277,7 +277,7 @@ class VotingTest {
   }
 
   @Test
-  void helloTellsTheAddressOfAnObserverAndOfAVoterThatMovedButNotOfAnImpostor() {
+  void hello_updates_the_address_of_an_observer_or_a_moved_voter_but_not_of_an_impostor() {
     LoneMember member = LoneMember.restartedWith();
     hello(member, 4, directory(4), "host4:1");
     hello(member, 2, directory(2), "host2:9");

@@ -249,7 +249,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void a_follower_on_a_full_disk_takes_no_records_and_still_hears_what_it_can_delete() {
+  void a_follower_on_a_full_disk_appends_no_records_but_still_learns_the_log_start_offset() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     FetchResponse records = FetchResponse.of(1, 0, PEER, 0).withRecords(stored(0, 0, "m0"));
@@ -265,7 +265,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void trap_a_nothing_counts_before_the_disk_has_it() {
+  void trap_a_a_write_counts_only_once_it_is_on_disk() {
     lead(0, SELF, PEER);
     disk.hold();
 
@@ -285,7 +285,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void trap_b_a_write_that_ends_after_the_role_has_changed_is_taken_as_what_it_is_then() {
+  void trap_b_a_write_that_completes_after_a_role_change_is_handled_in_the_new_role() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     disk.hold();
@@ -305,7 +305,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void trap_c_an_ask_that_times_out_may_have_been_done_so_the_leader_goes_on_waiting() {
+  void trap_c_the_leader_keeps_waiting_after_an_ask_timeout_because_the_outcome_is_unknown() {
     lead(0, SELF);
     fetchAsPeer(0, 0, -1);
     BrokerMessage.AskController ask = expectSent(BrokerMessage.AskController.class);
@@ -378,7 +378,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void trap_f_a_follower_whose_write_fails_tells_its_broker_at_once() {
+  void trap_f_a_follower_whose_write_fails_notifies_its_broker_at_once() {
     tell(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();
     disk.fail();
@@ -404,7 +404,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void s38_after_an_append_that_failed_nothing_is_taken_and_the_next_start_is_without_it() {
+  void s38_a_failed_append_stops_the_replica_and_is_absent_after_the_restart() {
     lead(0, SELF);
     produce(Acks.LEADER, batch("kept"));
     assertEquals(0, answer().baseOffset());
@@ -426,7 +426,7 @@ class ActorTrapsTest {
   }
 
   @Test
-  void a_disk_that_cannot_be_read_is_told_of_once_however_many_ask_again() {
+  void a_disk_read_error_is_reported_once_despite_repeated_requests() {
     lead(0, SELF);
     produce(Acks.LEADER, batch("m0"));
     answer();

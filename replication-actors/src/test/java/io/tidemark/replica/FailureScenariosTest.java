@@ -34,7 +34,7 @@ class FailureScenariosTest {
   }
 
   @Test
-  void s51_a_truncation_that_a_power_loss_took_back_is_found_out_again() {
+  void s51_a_truncation_undone_by_a_power_loss_is_repeated() {
     a.upTo(4, 0).upTo(6, 2);
     b.upTo(4, 0).upTo(8, 1);
     scenario.elect(A, 2, A);
@@ -56,7 +56,7 @@ class FailureScenariosTest {
   }
 
   @Test
-  void s51_a_truncation_that_survived_without_what_followed_has_no_epoch_behind_its_end() {
+  void s51_a_truncation_that_survives_a_power_loss_leaves_no_epoch_beyond_the_log_end() {
     a.upTo(4, 0).upTo(6, 2);
     b.upTo(4, 0).upTo(8, 1);
     scenario.elect(A, 2, A);
@@ -76,7 +76,7 @@ class FailureScenariosTest {
   }
 
   @Test
-  void a_leader_that_ends_inside_a_batch_of_this_log_has_it_cut_before_that_batch() {
+  void a_follower_truncates_a_whole_batch_when_the_leader_log_ends_inside_it() {
     a.upTo(8, 0);
     b.upTo(6, 0).upTo(12, 1);
     scenario.elect(A, 2, A);

@@ -73,7 +73,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void it_asks_for_what_follows_the_append_and_acknowledges_only_what_is_durable() {
+  void a_follower_fetches_ahead_of_its_append_and_acknowledges_only_durable_records() {
     begin();
 
     FetchRequest first = requestIn(fetch());
@@ -117,7 +117,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void at_the_end_of_what_is_committed_it_waits_for_its_disk_and_acknowledges_all() {
+  void a_follower_at_the_high_watermark_waits_for_its_disk_and_then_acknowledges_everything() {
     begin();
     while (b.end() < 9) {
       scenario.deliver(fetch());
@@ -152,7 +152,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void what_is_only_fetched_does_not_bring_it_into_the_in_sync_replicas() {
+  void fetched_but_unwritten_records_do_not_bring_a_follower_into_the_isr() {
     begin();
     scenario.deliver(fetch());
     scenario.deliver(answer());
@@ -183,7 +183,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void an_error_counts_when_the_disk_is_free() {
+  void a_fetch_error_is_handled_after_the_pending_write_completes() {
     begin();
     scenario.deliver(fetch());
     FetchResponse failed = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, A, 1);
@@ -199,7 +199,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void nothing_is_cut_while_the_disk_is_busy() {
+  void the_log_is_not_truncated_while_a_write_is_pending() {
     begin();
     scenario.deliver(fetch());
     FetchResponse diverging = FetchResponse.of(10, 0, A, 1).divergingAt(0, 0);
@@ -213,7 +213,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void what_an_earlier_leader_answered_is_not_taken() {
+  void a_response_from_an_earlier_leader_is_dropped() {
     begin();
     scenario.deliver(fetch());
     scenario.deliver(answer());
@@ -229,7 +229,7 @@ class FetchAheadTest {
   }
 
   @Test
-  void a_closed_throttle_leaves_nothing_to_fetch_ahead() {
+  void a_throttled_follower_does_not_fetch_ahead() {
     b.throttle = Throttle.at(RECORD / 2, 2);
     begin();
 

@@ -119,7 +119,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void followers_write_what_the_leader_still_writes_and_it_counts_when_all_have_it() {
+  void followers_write_in_parallel_with_the_leader_and_the_commit_waits_for_all() {
     scenario.elect(A, 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.LEADER, "m0");
@@ -141,7 +141,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void what_was_shown_and_then_lost_is_cut_from_the_follower_that_has_it() {
+  void a_follower_truncates_records_that_the_leader_sent_and_then_lost() {
     scenario.elect(A, 0, A, B);
     scenario.settle();
     long before = a.highWatermark();
@@ -249,7 +249,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s17_a_high_watermark_beyond_the_recovered_log_is_its_end() {
+  void s17_a_high_watermark_beyond_the_recovered_log_is_clamped_to_the_log_end() {
     b.upTo(15, 0).withHighWatermark(20);
     scenario.elect(A, 0, A);
 
@@ -257,7 +257,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s17_a_high_watermark_below_the_start_is_the_start() {
+  void s17_a_high_watermark_below_the_log_start_is_clamped_to_the_log_start() {
     b.upTo(15, 0).with(new LogStartAdvanced(10));
     b.withHighWatermark(3);
     scenario.elect(A, 0, A);
@@ -266,7 +266,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s18_a_follower_goes_back_with_a_new_leader_but_loses_nothing() {
+  void s18_a_follower_adopts_the_lower_high_watermark_of_a_new_leader_but_keeps_its_records() {
     a.upTo(10, 0).withHighWatermark(8);
     b.upTo(10, 0).withHighWatermark(10);
     scenario.elect(A, 1, A, B, C);
@@ -282,7 +282,7 @@ class FetchScenariosTest {
   }
 
   @Test
-  void s19_a_new_leader_does_not_tell_the_latest_offset_before_it_knows() {
+  void s19_a_new_leader_withholds_the_latest_offset_until_its_high_watermark_is_current() {
     a.upTo(5, 0).withHighWatermark(2);
     b.upTo(5, 0).withHighWatermark(5);
     scenario.elect(A, 1, A, B);

@@ -53,7 +53,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void a_leader_that_is_cut_off_does_not_answer_with_an_old_offset() {
+  void an_isolated_leader_does_not_return_a_stale_offset() {
     scenario.isolate(A);
     scenario.elect(B, 2, B, C);
     scenario.settle();
@@ -152,7 +152,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void a_replaced_leader_does_not_tell_a_reader_that_its_records_were_truncated() {
+  void a_deposed_leader_does_not_report_a_truncation_to_a_reader() {
     aIsReplacedUnnoticed();
 
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, readBeyondTheEnd(1).error());
@@ -169,7 +169,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void a_confirmed_leader_tells_a_reader_where_its_log_ends() {
+  void a_confirmed_leader_reports_its_log_end_to_a_reader() {
     assertEquals(1, readBeyondTheEnd(1).diverging().endOffset());
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, readBeyondTheEnd(-1).error());
   }

@@ -192,7 +192,7 @@ class LocalBrokerTest {
   }
 
   @Test
-  void whoever_waits_is_told_of_new_records_and_when_time_is_up() {
+  void a_waiting_caller_is_notified_of_new_records_and_of_its_timeout() {
     CompletableFuture<Optional<PartitionId>> records = await(PARTITION, LONG);
     assertEquals(Optional.empty(), got(await(PARTITION, Duration.ofMillis(1))));
     assertFalse(records.isDone());
@@ -205,7 +205,7 @@ class LocalBrokerTest {
   }
 
   @Test
-  void whoever_waits_is_told_of_another_leader_epoch() {
+  void a_waiting_caller_is_notified_of_a_new_leader_epoch() {
     CompletableFuture<Optional<PartitionId>> ready = await(PARTITION, LONG);
 
     lead(2);

@@ -31,7 +31,7 @@ class LogScenariosTest {
   private final ScenarioReplica b = scenario.replica(B);
 
   @Test
-  void s27_a_leader_that_was_replaced_commits_nothing_and_cuts_its_suffix() {
+  void s27_a_deposed_leader_commits_nothing_and_truncates_its_suffix() {
     scenario.elect(A, 1, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, "committed");
@@ -70,7 +70,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s32_it_is_not_in_sync_before_it_has_caught_up() {
+  void s32_an_empty_follower_is_not_in_sync_before_it_has_caught_up() {
     a.startingAt(100);
     a.upTo(105, 0).upTo(110, 0).withHighWatermark(110);
     b.startingAt(100);
@@ -103,7 +103,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s33_a_follower_whose_log_ends_inside_a_batch_that_holds_the_start_goes_on_behind_it() {
+  void s33_a_follower_whose_log_ends_inside_the_batch_at_the_log_start_continues_after_it() {
     a.upTo(3, 0).upTo(9, 0).withHighWatermark(9);
     a.with(new LogStartAdvanced(5));
     b.upTo(5, 0).withHighWatermark(3);
@@ -116,7 +116,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void what_a_leader_has_let_go_of_is_not_served_by_a_follower_that_had_left_its_log_before() {
+  void a_diverged_follower_does_not_serve_offsets_that_the_leader_has_deleted() {
     a.upTo(3, 0).upTo(9, 1).withHighWatermark(9);
     a.with(new LogStartAdvanced(9));
     b.upTo(9, 0).withHighWatermark(3);
@@ -129,7 +129,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void a_reader_that_waits_at_a_follower_does_not_get_what_is_let_go_of_meanwhile() {
+  void a_reader_waiting_at_a_follower_does_not_get_records_deleted_in_the_meantime() {
     a.upTo(3, 0).upTo(9, 1).withHighWatermark(9);
     a.with(new LogStartAdvanced(9));
     b.upTo(9, 0).withHighWatermark(3);
@@ -142,7 +142,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void a_follower_that_left_before_the_leaders_start_keeps_no_batch_that_reaches_behind_it() {
+  void a_follower_that_diverged_below_the_leader_log_start_keeps_no_batch_that_spans_it() {
     a.upTo(2, 0).upTo(9, 1).withHighWatermark(9);
     a.with(new LogStartAdvanced(5));
     b.upTo(4, 0).upTo(9, 0).withHighWatermark(2);
@@ -171,7 +171,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void s35_a_follower_that_is_ahead_of_an_unclean_leader_cuts_warns_and_lives() {
+  void s35_a_follower_ahead_of_an_unclean_leader_truncates_warns_and_keeps_running() {
     a.upTo(8, 0).withHighWatermark(8);
     b.upTo(8, 0).upTo(12, 0).withHighWatermark(12);
     scenario.elect(A, 1, A);
@@ -275,7 +275,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void a_request_for_another_creation_of_the_topic_is_refused() {
+  void a_request_for_another_incarnation_of_the_topic_is_rejected() {
     PartitionId other = new PartitionId(new UUID(8, 8), 0);
     scenario.elect(A, 0, A);
     scenario.pump();
@@ -291,7 +291,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void a_crash_loses_what_was_in_flight_and_a_power_loss_also_the_newest_events() {
+  void a_crash_loses_writes_in_flight_and_a_power_loss_also_the_newest_events() {
     scenario.elect(A, 0, A, B, C);
     scenario.settle();
     scenario.produce(A, Acks.ALL, "kept");

@@ -44,7 +44,7 @@ class LogStartTest {
   }
 
   @Test
-  void retention_by_size_keeps_at_least_as_much_as_it_says_and_followers_come_after() {
+  void size_retention_keeps_at_least_the_configured_bytes_and_followers_apply_it_too() {
     scenario.keeping(2L * LARGE, TopicRules.UNLIMITED).elect(A, 0, A, B, C);
     scenario.settle();
     write(8);
@@ -72,7 +72,7 @@ class LogStartTest {
   }
 
   @Test
-  void retention_by_time_lets_everything_go_that_is_too_old() {
+  void time_retention_deletes_all_expired_records() {
     scenario.keeping(TopicRules.UNLIMITED, 1_000).elect(A, 0, A, B, C);
     scenario.settle();
     write(3);
@@ -121,7 +121,7 @@ class LogStartTest {
   }
 
   @Test
-  void without_retention_and_on_a_follower_nothing_goes() {
+  void no_records_are_deleted_without_retention_or_by_a_follower_on_its_own() {
     scenario.keeping(TopicRules.UNLIMITED, TopicRules.UNLIMITED).elect(A, 0, A, B, C);
     scenario.settle();
     write(3);
@@ -137,7 +137,7 @@ class LogStartTest {
   }
 
   @Test
-  void the_start_is_written_behind_an_append_under_way() {
+  void a_new_log_start_is_written_after_the_pending_append() {
     scenario.keeping(TopicRules.UNLIMITED, 1).elect(A, 0, A);
     scenario.settle();
     write(1);
@@ -152,7 +152,7 @@ class LogStartTest {
   }
 
   @Test
-  void what_a_leader_has_given_up_is_committed_so_a_follower_gives_it_up_at_once() {
+  void a_follower_adopts_the_leader_log_start_at_once_because_it_is_committed() {
     a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
     b.upTo(10, 0).withHighWatermark(5);
     scenario.elect(A, 1, A, B);
@@ -168,7 +168,7 @@ class LogStartTest {
   }
 
   @Test
-  void records_are_deleted_on_demand_and_it_is_answered_when_the_new_start_is_durable() {
+  void delete_records_is_answered_when_the_new_log_start_is_durable() {
     scenario.elect(A, 0, A, B, C);
     scenario.settle();
     write(4);
@@ -186,7 +186,7 @@ class LogStartTest {
   }
 
   @Test
-  void minus_one_deletes_all_that_is_committed_and_what_is_deleted_already_is_no_error() {
+  void offset_minus_one_deletes_all_committed_records_and_a_repeated_deletion_succeeds() {
     scenario.elect(A, 0, A, B, C);
     scenario.settle();
     write(2);
@@ -218,7 +218,7 @@ class LogStartTest {
   }
 
   @Test
-  void what_is_not_committed_cannot_be_deleted() {
+  void uncommitted_records_cannot_be_deleted() {
     scenario.elect(A, 0, A, B, C);
     scenario.settle();
     write(1);
@@ -269,7 +269,7 @@ class LogStartTest {
   }
 
   @Test
-  void s19_a_new_leader_does_not_say_that_no_record_is_so_new_before_it_knows() {
+  void s19_a_new_leader_reports_no_timestamp_miss_until_its_high_watermark_is_current() {
     a.upTo(2, 0).upTo(5, 0).withHighWatermark(2);
     b.upTo(5, 0).withHighWatermark(5);
     scenario.elect(A, 1, A, B);

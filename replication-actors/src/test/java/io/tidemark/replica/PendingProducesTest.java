@@ -44,7 +44,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void without_acks_the_answer_comes_when_the_leader_has_taken_it_before_its_disk() {
+  void without_acks_the_leader_responds_before_the_disk_write() {
     long taken = scenario.produce(A, Acks.NONE, "m");
 
     assertEquals(0, a.end());
@@ -154,7 +154,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void sequences_go_on_from_zero_behind_the_largest() {
+  void sequence_numbers_wrap_to_zero_after_the_maximum() {
     write(Acks.LEADER, Integer.MAX_VALUE - 1, "last but one", "last");
     long wrapped = write(Acks.LEADER, 0, "first again");
     scenario.pump();
@@ -163,7 +163,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void a_batch_may_lie_across_the_largest_sequence() {
+  void a_batch_may_span_the_sequence_wraparound() {
     write(Acks.LEADER, Integer.MAX_VALUE, "last", "first again");
     long next = write(Acks.LEADER, 1, "second");
     scenario.pump();
@@ -185,7 +185,7 @@ class PendingProducesTest {
   }
 
   @Test
-  void what_the_disk_is_behind_is_bounded() {
+  void the_backlog_of_unwritten_bytes_is_bounded() {
     scenario =
         new ReplicaScenario(
             new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 2_000, 30_000), A);

@@ -122,7 +122,7 @@ class PreferredReadReplicaProposalTest {
   }
 
   @Test
-  void a_follower_that_readers_ask_hears_of_commits_sooner() {
+  void a_follower_that_serves_readers_learns_of_commits_sooner() {
     scenario.elect(A, 1, A, B, C);
     int withoutReaders = newsReachBAfter();
 

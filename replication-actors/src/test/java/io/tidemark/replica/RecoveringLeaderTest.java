@@ -43,7 +43,7 @@ class RecoveringLeaderTest {
   }
 
   @Test
-  void it_says_so_again_when_no_controller_answered() {
+  void a_leader_reports_its_recovery_again_after_a_not_controller_error() {
     ReplicaScenario scenario = new ReplicaScenario(A);
     scenario.holdController();
     scenario.electUncleanly(A, 3);

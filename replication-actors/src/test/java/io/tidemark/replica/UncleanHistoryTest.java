@@ -44,7 +44,7 @@ class UncleanHistoryTest {
   }
 
   @Test
-  void what_it_acknowledged_survives_the_next_clean_election() {
+  void records_acknowledged_by_an_unclean_leader_survive_the_next_clean_election() {
     a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
     b.upTo(5, 0).withHighWatermark(5);
     writeAsUncleanLeader(2);
@@ -56,7 +56,7 @@ class UncleanHistoryTest {
   }
 
   @Test
-  void a_longer_new_history_survives_it_too() {
+  void a_longer_history_of_an_unclean_leader_survives_the_next_clean_election() {
     a.upTo(10, 0).withHighWatermark(10).with(new LogStartAdvanced(8));
     b.upTo(5, 0).withHighWatermark(5);
     writeAsUncleanLeader(8);

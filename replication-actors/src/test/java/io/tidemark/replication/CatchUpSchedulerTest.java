@@ -22,7 +22,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void so_many_have_a_turn_at_once_and_the_others_are_told_when_to_ask_again() {
+  void concurrent_turns_are_limited_and_other_replicas_get_a_retry_time() {
     assertTrue(asks("a"));
     assertTrue(asks("b"));
 
@@ -33,7 +33,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void whoever_asked_first_is_next() {
+  void turns_are_granted_in_request_order() {
     asks("a");
     asks("b");
     asks("c");
@@ -48,7 +48,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void whoever_waits_far_behind_asks_less_often_but_every_second() {
+  void a_replica_far_back_in_the_queue_polls_less_often_but_at_least_every_second() {
     asks("a");
     asks("b");
     long first = turns.opensAt("c", now) - now;
@@ -64,7 +64,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void a_turn_goes_on_while_nobody_waits() {
+  void a_turn_continues_while_the_queue_is_empty() {
     asks("a");
     for (int i = 0; i < 20; i++) {
       now += CatchUpScheduler.TURN_NANOS / 2;
@@ -73,7 +73,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void a_long_turn_ends_when_others_wait_and_its_holder_is_the_last_of_them() {
+  void a_long_turn_ends_when_others_wait_and_its_holder_moves_to_the_back_of_the_queue() {
     asks("a");
     asks("b");
     asks("c");
@@ -87,7 +87,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void whoever_is_gone_loses_its_turn_and_its_place() {
+  void a_replica_that_disappears_loses_its_turn_and_its_queue_position() {
     asks("a");
     asks("b");
     asks("gone");
@@ -100,7 +100,7 @@ class CatchUpSchedulerTest {
   }
 
   @Test
-  void whoever_leaves_the_queue_is_not_waited_for() {
+  void a_replica_that_leaves_the_queue_does_not_delay_the_others() {
     asks("a");
     asks("b");
     asks("c");
@@ -115,7 +115,7 @@ class CatchUpSchedulerTest {
    * Each asks when it was told to, holds its turn for a while, and some are gone without a word.
    */
   @Test
-  void everybody_gets_a_turn() {
+  void every_replica_gets_a_turn() {
     long seed = Long.getLong("tidemark.turns.seed", System.nanoTime());
     Random random = new Random(seed);
     int most = 1 + random.nextInt(8);

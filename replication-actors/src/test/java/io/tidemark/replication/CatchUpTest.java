@@ -62,7 +62,7 @@ class CatchUpTest {
   }
 
   @Test
-  void it_asks_first_how_far_the_leader_is_and_then_takes_its_turn() {
+  void a_follower_checks_its_lag_before_it_takes_a_catch_up_turn() {
     lead();
 
     FetchRequest first = fetchAndAnswer();
@@ -79,7 +79,7 @@ class CatchUpTest {
   }
 
   @Test
-  void it_waits_while_another_has_the_turn() {
+  void a_follower_waits_while_another_has_the_turn() {
     otherGetsTurn();
     lead();
     fetchAndAnswer();
@@ -93,7 +93,7 @@ class CatchUpTest {
   }
 
   @Test
-  void whoever_has_all_that_is_committed_needs_no_turn_and_comes_in_sync() {
+  void a_follower_with_all_committed_records_joins_the_isr_without_a_turn() {
     otherGetsTurn();
     b.with(0, "1").with(0, "2").with(0, "3");
     lead();
@@ -106,7 +106,7 @@ class CatchUpTest {
 
   /** The high watermark waits for it from then on: it must not wait for a turn. */
   @Test
-  void whoever_had_all_that_was_committed_is_not_held_up_when_it_falls_behind_again() {
+  void a_follower_that_caught_up_once_needs_no_turn_when_it_lags_again() {
     lead();
     fetchAndAnswer();
     fetchAndAnswer();
@@ -132,7 +132,7 @@ class CatchUpTest {
 
   /** It was at the leader's end at the fetch before, so it counts as caught up for a while. */
   @Test
-  void one_that_is_about_to_join_and_does_not_fetch_holds_up_nobody_for_long() {
+  void a_joining_follower_that_stops_fetching_delays_others_only_briefly() {
     lead();
     scenario.crash(B);
     scenario.ask(A, scenario.request(B, 0, -1, 0));
@@ -154,7 +154,7 @@ class CatchUpTest {
   }
 
   @Test
-  void whoever_lacks_little_does_not_wait_behind_those_that_lack_much() {
+  void a_follower_with_a_small_lag_does_not_queue_behind_those_with_a_large_lag() {
     CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
@@ -165,7 +165,7 @@ class CatchUpTest {
   }
 
   @Test
-  void whoever_lacks_much_waits_with_its_like() {
+  void a_follower_with_a_large_lag_waits_in_the_queue_for_large_lags() {
     CatchUpScheduler far = new CatchUpScheduler(1);
     b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
@@ -178,7 +178,7 @@ class CatchUpTest {
   }
 
   @Test
-  void a_closed_throttle_does_not_cost_the_turn() {
+  void a_throttled_follower_keeps_its_turn() {
     TokenBucket bucket = new TokenBucket(1);
     b.throttle = new Throttle(new TokenBucket(0), bucket, new CatchUpScheduler(1), turns);
     lead();
@@ -194,7 +194,7 @@ class CatchUpTest {
   }
 
   @Test
-  void its_turn_ends_when_its_actor_is_stopped() {
+  void a_turn_ends_when_the_replica_actor_stops() {
     lead();
     fetchAndAnswer();
     assertFalse(otherGetsTurn());
@@ -205,7 +205,7 @@ class CatchUpTest {
   }
 
   @Test
-  void whoever_is_behind_and_gets_nothing_does_not_wait_longer_each_time() {
+  void empty_responses_do_not_increase_the_fetch_wait_of_a_lagging_follower() {
     lead();
     fetchAndAnswer();
     for (int i = 0; i < 5; i++) {
@@ -218,7 +218,7 @@ class CatchUpTest {
   }
 
   @Test
-  void whoever_is_made_a_member_of_the_isr_waits_for_no_turn() {
+  void a_follower_added_to_the_isr_needs_no_turn() {
     otherGetsTurn();
     lead();
     fetchAndAnswer();
@@ -233,7 +233,7 @@ class CatchUpTest {
   }
 
   @Test
-  void its_turn_ends_with_its_role() {
+  void a_turn_ends_when_the_role_changes() {
     lead();
     fetchAndAnswer();
     assertFalse(otherGetsTurn());
@@ -244,7 +244,7 @@ class CatchUpTest {
   }
 
   @Test
-  void its_turn_ends_when_the_answer_is_lost() {
+  void a_turn_ends_when_the_response_is_lost() {
     lead();
     fetchAndAnswer();
     fetch();
@@ -256,14 +256,14 @@ class CatchUpTest {
   }
 
   @Test
-  void its_turn_ends_with_an_error() {
+  void a_turn_ends_on_an_error() {
     fetchFails(FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, A, 1));
 
     assertTrue(otherGetsTurn());
   }
 
   @Test
-  void its_turn_ends_when_the_leader_is_of_a_newer_epoch() {
+  void a_turn_ends_when_the_leader_has_a_newer_epoch() {
     fetchFails(FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, A, 2));
 
     assertTrue(otherGetsTurn());

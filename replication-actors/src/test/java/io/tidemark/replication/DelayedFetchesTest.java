@@ -80,7 +80,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void a_fetch_ends_with_what_there_is_when_its_time_is_over() {
+  void a_fetch_returns_the_available_records_when_its_max_wait_expires() {
     long waiting = fetch(B, 0, 0, 200);
     append("short");
 
@@ -104,7 +104,7 @@ class DelayedFetchesTest {
   /** With minBytes 0 readers wait at the follower. */
   @ParameterizedTest
   @CsvSource({"0, 5", "1, 100"})
-  void news_of_the_high_watermark_is_told_at_once_but_not_again_for_a_while(
+  void a_new_high_watermark_is_sent_at_once_and_further_updates_are_rate_limited(
       int minBytes, int millis) {
     append("m0");
     append("m1");
@@ -180,7 +180,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void records_without_news_do_not_delay_the_high_watermark() {
+  void records_with_an_unchanged_high_watermark_do_not_delay_the_next_update() {
     append("m0");
     assertEquals(0, scenario.fetchedBy(fetch(B, 0, 0, 1)).highWatermark());
     long waiting = fetch(B, 1, 0, 1);
@@ -191,7 +191,7 @@ class DelayedFetchesTest {
   }
 
   @Test
-  void a_fetch_ends_when_leadership_does_and_is_not_sent_back_here() {
+  void a_waiting_fetch_fails_when_leadership_ends_and_does_not_name_the_old_leader() {
     long waiting = fetch(B, 0, 0, 1);
 
     scenario.elect(C, 1, C);

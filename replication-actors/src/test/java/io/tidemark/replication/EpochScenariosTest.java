@@ -24,7 +24,7 @@ class EpochScenariosTest {
   private final ScenarioReplica b = scenario.replica(B);
 
   @Test
-  void s01_a_restarted_follower_that_is_elected_keeps_what_was_committed() {
+  void s01_a_restarted_follower_that_is_elected_keeps_committed_records() {
     a.with(0, "m0").with(0, "m1").withHighWatermark(2);
     b.with(0, "m0").with(0, "m1").withHighWatermark(1);
     scenario.elect(A, 0, A, B);
@@ -63,7 +63,7 @@ class EpochScenariosTest {
   }
 
   @Test
-  void s03_after_a_fast_fail_over_the_follower_cuts_to_where_its_own_epoch_ended() {
+  void s03_after_a_fast_failover_the_follower_truncates_to_the_end_of_its_own_epoch() {
     a.upTo(5, 0).upTo(7, 0).upTo(9, 2);
     b.upTo(5, 0).upTo(9, 1);
     assertEquals(5, FollowerLogRules.cutAt(b.disk.state(), 0, 0, 7));
@@ -106,7 +106,7 @@ class EpochScenariosTest {
   }
 
   @Test
-  void s06_the_same_when_the_log_does_not_start_at_zero() {
+  void s06_the_leader_finds_the_end_of_every_epoch_when_the_log_does_not_start_at_zero() {
     leaderWithSixEpochs();
     a.disk.put(new LogStartAdvanced(5));
     scenario.crash(A);
@@ -121,7 +121,7 @@ class EpochScenariosTest {
   }
 
   @Test
-  void s07_an_epoch_that_wrote_nothing_is_forgotten_and_fetching_goes_on() {
+  void s07_an_epoch_without_records_is_dropped_and_fetching_continues() {
     a.upTo(5, 4).with(new LeaderEpochStarted(6, 5));
     b.upTo(5, 4).with(new LeaderEpochStarted(5, 5));
     scenario.elect(A, 6, A);
@@ -135,7 +135,7 @@ class EpochScenariosTest {
   }
 
   @Test
-  void s08_data_of_an_epoch_that_the_leader_never_saw_is_found_out() {
+  void s08_records_of_an_epoch_unknown_to_the_leader_are_truncated() {
     a.upTo(5, 0);
     b.upTo(5, 0).with(1, "unknown");
     scenario.elect(A, 2, A);

@@ -122,7 +122,7 @@ class IsrScenariosTest {
 
   /** It was at the end a moment ago, and its disk may have nothing now. */
   @Test
-  void s21_the_high_watermark_does_not_wait_for_what_an_earlier_incarnation_had() {
+  void s21_the_high_watermark_ignores_the_progress_of_an_earlier_incarnation() {
     leadAlone(0, A, B);
     append(1);
     scenario.fetchAs(B, A, 1, 0);
@@ -171,7 +171,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s23_a_write_to_all_is_refused_before_it_is_appended() {
+  void s23_an_acks_all_write_is_rejected_before_it_is_appended() {
     scenario.minInsync(2);
     leadAlone(0, A);
 
@@ -209,7 +209,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s25_a_proposal_whose_answer_was_lost_stays_until_metadata_tells() {
+  void s25_a_proposal_with_a_lost_response_stays_pending_until_the_metadata_resolves_it() {
     leadAlone(0, A, B);
     append(1);
     scenario.fetchAs(B, A, 1, 0);
@@ -231,7 +231,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s26_a_controller_that_is_none_is_asked_again() {
+  void s26_a_proposal_is_retried_after_a_not_controller_error() {
     leadAlone(0, A, B);
     scenario.fetchAs(B, A, 0, -1);
     scenario.fetchAs(C, A, 0, -1);
@@ -294,7 +294,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s36_a_follower_is_as_caught_up_as_it_was_at_its_fetch_before() {
+  void s36_a_follower_that_reaches_the_previous_log_end_was_caught_up_at_its_previous_fetch() {
     long ms = ReplicaSettings.NANOS_PER_MS;
     FollowerProgress follower = FollowerProgress.at(0, false);
 
@@ -318,7 +318,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s37_a_jump_of_the_clock_evicts_only_who_is_behind() {
+  void s37_a_clock_jump_evicts_only_lagging_followers() {
     leadAlone(0, A, B, C);
     append(1);
     scenario.fetchAs(B, A, 1, 0);
@@ -330,7 +330,7 @@ class IsrScenariosTest {
   }
 
   @Test
-  void s37_a_clock_that_goes_back_takes_nothing_from_a_follower() {
+  void s37_a_backward_clock_jump_does_not_penalize_a_follower() {
     FollowerProgress follower = FollowerProgress.at(0, true);
     follower.fetched(5, 1, 5, 100);
 

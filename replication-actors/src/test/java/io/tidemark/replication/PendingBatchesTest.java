@@ -37,7 +37,7 @@ class PendingBatchesTest {
   }
 
   @Test
-  void what_its_producer_may_send_again_is_copied_and_left_as_it_was() {
+  void a_batch_that_its_producer_may_resend_is_copied_and_left_unchanged() {
     ByteBuffer kept = produced();
     gathered.add(RecordBatch.at(kept, 0));
 
@@ -49,7 +49,7 @@ class PendingBatchesTest {
   }
 
   @Test
-  void several_lie_in_one_array() {
+  void several_batches_share_one_array() {
     gathered.add(RecordBatch.at(produced(), 0));
     gathered.add(RecordBatch.at(produced(), 0));
     gathered.add(RecordBatch.at(produced(), 0));

@@ -180,7 +180,7 @@ class ThrottleTest {
   }
 
   @Test
-  void a_follower_in_sync_fetches_on() {
+  void an_in_sync_follower_fetches_without_delay() {
     b.throttle = Throttle.at(1, 2);
     scenario.elect(A, 0, A, B);
     scenario.settle();
@@ -193,7 +193,7 @@ class ThrottleTest {
   }
 
   @Test
-  void a_node_has_a_turn_to_catch_up_for_two_of_its_processors_and_three_at_most() {
+  void a_node_has_one_catch_up_turn_per_two_processors_and_at_most_three() {
     assertEquals(
         List.of(1, 1, 1, 2, 3, 3), Stream.of(1, 2, 3, 4, 6, 64).map(ThrottleTest::turns).toList());
   }

@@ -17,7 +17,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void a_second_s_worth_may_pass_at_once() {
+  void the_bucket_allows_a_burst_of_one_second() {
     bucket.take(999, START);
 
     assertEquals(START, bucket.opensAt(START));
@@ -26,7 +26,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void what_was_taken_too_much_is_paid_first() {
+  void an_overdraft_is_repaid_before_more_bytes_pass() {
     bucket.take(3_000, START);
 
     assertOpensAfter(2 * SECOND, START);
@@ -36,7 +36,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void it_never_holds_more_than_a_second_s_worth() {
+  void the_bucket_holds_at_most_one_second_of_tokens() {
     bucket.take(1, START);
     long later = START + 3_600 * SECOND;
 
@@ -59,7 +59,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void a_clock_that_goes_back_fills_nothing() {
+  void a_backward_clock_jump_adds_no_tokens() {
     bucket.take(2_000, START);
 
     assertOpensAfter(SECOND, START - 5 * SECOND);

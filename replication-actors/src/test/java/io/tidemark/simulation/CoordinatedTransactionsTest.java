@@ -71,7 +71,7 @@ class CoordinatedTransactionsTest {
   }
 
   @Test
-  void t09_a_second_instance_fences_the_first_and_says_who_it_is() {
+  void t09_a_second_instance_fences_the_first_and_the_error_identifies_it() {
     TransactionalProducer second = s.init("a");
     s.write(second, 0, "second");
     s.commit(second);

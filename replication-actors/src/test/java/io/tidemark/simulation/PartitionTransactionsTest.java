@@ -103,7 +103,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t07_a_truncation_takes_the_marker_back() {
+  void t07_a_truncation_removes_the_marker() {
     Node old = s.leader();
     s.sim.network.isolate(old.id, 2_500 * MS);
     s.send(old, s.marker(a, false, 0));
@@ -139,7 +139,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t14_a_new_leader_knows_what_is_aborted_and_open() {
+  void t14_a_new_leader_restores_aborted_and_open_transactions() {
     a = s.abort(a);
     s.write(a, 0, "a2");
     s.write(s.commit(a), 0, "a3");
@@ -292,7 +292,7 @@ class PartitionTransactionsTest {
    * producers.
    */
   @Test
-  void a_leader_that_believes_an_old_coordinator_is_found() {
+  void the_test_detects_a_leader_that_trusts_an_old_coordinator() {
     mutant = Mutant.OLD_COORDINATOR_BELIEVED;
     aHasAnOpenTransactionInPartitionZero();
 

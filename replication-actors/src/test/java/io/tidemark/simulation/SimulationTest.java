@@ -53,7 +53,7 @@ class SimulationTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> each_mistake_is_found() {
+  Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
     return Arrays.stream(Mutant.values())
         .filter(mutant -> mutant != Mutant.NONE && mutant.profile != Profile.SCRIPTED)
         .map(
@@ -67,12 +67,12 @@ class SimulationTest {
   }
 
   @Test
-  void a_follower_that_was_told_to_restart_its_log_does_not_join_the_isr() {
+  void a_follower_that_must_restart_its_log_does_not_join_the_isr() {
     isWell(run(3421050927176193L, Profile.TRANSACTIONS, Mutant.NONE, new Coverage()));
   }
 
   @Test
-  void a_violation_comes_again_with_its_seed() {
+  void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
     Outcome again = run(found.seed(), Profile.HOSTILE, Mutant.HW_TRUNCATION, new Coverage());
@@ -98,7 +98,8 @@ class SimulationTest {
   }
 
   @Test
-  void another_process_sees_the_same() throws IOException, InterruptedException {
+  void another_process_gets_the_same_results_for_the_same_seeds()
+      throws IOException, InterruptedException {
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -126,14 +127,14 @@ class SimulationTest {
   }
 
   @Test
-  void the_last_seeds_are_seeds_too() {
+  void the_largest_seeds_are_accepted() {
     String json = output(0, "--seeds", "9223372036854775807-9223372036854775808", "--json");
 
     assertTrue(json.startsWith("{\"seeds\":2,"), json);
   }
 
   @Test
-  void a_violation_ends_with_1_and_tells_how_to_see_it_again() {
+  void a_violation_exits_with_1_and_prints_how_to_reproduce_it() {
     String seed = Long.toString(firstViolation(Mutant.DUPLICATE_ACKED_BEFORE_HW).seed());
     String range = seed + "-" + seed;
 
@@ -147,7 +148,7 @@ class SimulationTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> wrong_arguments_end_with_2_and_one_line() {
+  Stream<DynamicTest> invalid_arguments_exit_with_2_and_print_one_line() {
     return Stream.of(
             "--seeds 5-1",
             "--seeds 1",

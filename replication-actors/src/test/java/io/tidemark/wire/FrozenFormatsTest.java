@@ -124,7 +124,7 @@ class FrozenFormatsTest {
   }
 
   @Test
-  void all_that_version_1_wrote_says_what_it_said() throws IOException {
+  void all_data_written_by_version_1_decodes_to_the_same_values() throws IOException {
     if ("write".equals(System.getProperty("tidemark.formats"))) {
       write();
     }

@@ -109,7 +109,7 @@ class WireSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void a_message_comes_back_as_it_was(ReplicaMessage.Data message) {
+  void a_message_survives_a_round_trip(ReplicaMessage.Data message) {
     byte[] bytes = serializer.toBinary(message);
 
     assertEquals(message, serializer.fromBinary(bytes, serializer.manifest(message)));
@@ -130,7 +130,7 @@ class WireSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void a_message_that_was_cut_short_is_refused(ReplicaMessage.Data message) {
+  void a_truncated_message_is_rejected(ReplicaMessage.Data message) {
     byte[] bytes = serializer.toBinary(message);
 
     for (int length = 0; length < bytes.length; length++) {

@@ -16,7 +16,7 @@ class AttackTest {
   /** Less with TLS, whose ciphers are slow without the second compiler. */
   @ParameterizedTest
   @ValueSource(strings = {"secret --moves 1000", "tls --moves 400 --hoarders 20"})
-  void a_hostile_client_ends_no_node_moves_no_controller_and_gets_no_record(
+  void a_hostile_client_cannot_stop_a_node_move_the_controller_or_read_a_record(
       String security, @TempDir Path dir) throws Exception {
     // The timeouts are long, so that other tests on the same machine cause no election.
     String arguments =

@@ -45,7 +45,7 @@ class BenchTest {
   }
 
   @Test
-  void a_client_that_connects_as_a_node_reads_all_that_it_wrote() throws Exception {
+  void a_client_that_connects_as_a_node_reads_all_its_records() throws Exception {
     CommandLineProcess bench =
         start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
 
@@ -56,7 +56,7 @@ class BenchTest {
   }
 
   @Test
-  void a_node_that_ends_by_itself_is_told_with_the_end_of_its_log() throws Exception {
+  void an_unexpected_node_exit_is_reported_with_the_tail_of_its_log() throws Exception {
     CommandLineProcess bench =
         start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");
 

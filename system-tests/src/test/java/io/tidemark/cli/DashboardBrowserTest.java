@@ -18,7 +18,7 @@ class DashboardBrowserTest {
   private static final String IN_SYNC = "All 6 partitions are in sync on 3 nodes";
 
   @Test
-  void the_page_tells_of_a_killed_node_and_of_its_return(@TempDir Path dir) throws Exception {
+  void the_page_shows_a_killed_node_and_its_return(@TempDir Path dir) throws Exception {
     try (HttpCluster cluster = new HttpCluster(dir);
         Chromium page = new Chromium()) {
       cluster.start();

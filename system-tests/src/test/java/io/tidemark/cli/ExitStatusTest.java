@@ -42,7 +42,7 @@ class ExitStatusTest {
   }
 
   @Test
-  void a_port_in_use_is_told_in_one_line() throws Exception {
+  void a_port_in_use_is_reported_in_one_line() throws Exception {
     try (ServerSocket used = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       String port = String.valueOf(used.getLocalPort());
 
@@ -58,7 +58,7 @@ class ExitStatusTest {
   }
 
   @Test
-  void a_directory_in_use_is_told_in_one_line() throws Exception {
+  void a_directory_in_use_is_reported_in_one_line() throws Exception {
     Path data = dir.resolve("data");
     try (StorageDirectory used = StorageDirectory.open(data, OptionalInt.of(1))) {
       String port = String.valueOf(FreePorts.find(1).get(0));

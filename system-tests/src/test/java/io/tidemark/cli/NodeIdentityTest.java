@@ -20,7 +20,7 @@ class NodeIdentityTest {
   @TempDir private Path dir;
 
   @Test
-  void a_directory_becomes_its_clusters_and_is_refused_by_another_one() throws Exception {
+  void a_directory_is_bound_to_its_cluster_and_rejected_by_another_one() throws Exception {
     Path meta = dir.resolve("data/meta.properties");
     List<String> node = runOnce(meta);
     String other = "cluster.id=" + UUID.randomUUID();

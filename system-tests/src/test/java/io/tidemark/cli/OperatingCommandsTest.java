@@ -35,7 +35,7 @@ class OperatingCommandsTest {
   private HttpCluster cluster;
 
   @Test
-  void each_command_does_what_the_page_says(@TempDir Path dir) throws Exception {
+  void each_command_behaves_as_documented(@TempDir Path dir) throws Exception {
     for (String section : Files.readString(Path.of("../docs/operating.md")).split("\\R#+ ")) {
       BLOCK
           .matcher(section)

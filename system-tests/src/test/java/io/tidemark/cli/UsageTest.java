@@ -89,7 +89,7 @@ class UsageTest {
         "node --id 1 --dir d --port 1 --seed h:1 --config none | --config none: no such file",
         "node --id 1 --dir d --port 1 --seed h:1 --config FILE | FILE",
       })
-  void what_is_wrong_is_told_in_one_line(String arguments, String expectedMessage)
+  void a_usage_error_is_reported_in_one_line(String arguments, String expectedMessage)
       throws Exception {
     Path file = Files.writeString(dir.resolve("FILE"), "{ is no configuration");
     String[] words = arguments.replace("FILE", file.toString()).trim().split(" +");

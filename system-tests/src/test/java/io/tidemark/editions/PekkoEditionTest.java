@@ -34,8 +34,7 @@ class PekkoEditionTest {
   }
 
   @Test
-  void a_text_that_does_not_translate_is_named_with_its_line_and_with_what_to_write()
-      throws Exception {
+  void an_untranslatable_text_is_reported_with_its_line_and_a_suggested_fix() throws Exception {
     Path source = dir.resolve("client/src/main/java/Client.java");
     Files.createDirectories(source.getParent());
     Files.createDirectories(dir.resolve("editions/pekko/replace"));

@@ -79,7 +79,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void what_a_killed_member_has_not_committed_is_read_again() {
+  void uncommitted_records_of_a_killed_member_may_be_read_again() {
     readByFirst(3);
     ledger.killed(first);
     readBySecond(4);
@@ -88,7 +88,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void what_is_given_up_when_a_partition_is_lost_is_not_committed() {
+  void a_commit_after_a_partition_is_lost_does_not_count() {
     readByFirst(3);
     report(first, Kind.LOST);
     commit(first, 5);
@@ -100,7 +100,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void a_member_that_does_not_know_yet_what_it_has_lost_may_read_what_another_one_reads() {
+  void a_member_unaware_of_a_lost_partition_may_read_the_same_records_as_another() {
     readByFirst(5);
     report(second, Kind.ASSIGNED);
     consume(second, 6, 8);
@@ -116,7 +116,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void what_a_stream_had_taken_may_come_out_of_it_behind_the_loss_of_its_partition() {
+  void a_stream_may_emit_buffered_records_after_its_partition_is_lost() {
     report(first, Kind.ASSIGNED);
     report(second, Kind.ASSIGNED);
     consume(second, 0, 9);
@@ -131,7 +131,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void a_killed_members_commit_holds() {
+  void rereading_records_that_a_killed_member_committed_is_a_violation() {
     readByFirst(3);
     ledger.killed(first);
     readBySecond(3);
@@ -140,7 +140,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void nothing_is_passed_over_between_members() {
+  void skipping_records_between_members_is_a_violation() {
     readByFirst(5);
     leave(first);
     readBySecond(7);
@@ -150,7 +150,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void nothing_is_passed_over_by_a_member() {
+  void skipping_records_within_a_member_is_a_violation() {
     readByFirst(5);
     consume(first, 7, 7);
     commit(first, 7);
@@ -161,7 +161,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void a_member_does_not_go_back() {
+  void a_member_that_rereads_an_offset_is_a_violation() {
     readByFirst(5);
     consume(first, 5, 5);
     leave(first);
@@ -171,7 +171,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void nothing_is_read_again_after_an_orderly_end() {
+  void rereading_records_after_a_clean_leave_is_a_violation() {
     readByFirst(3);
     leave(first);
     readBySecond(4);
@@ -181,7 +181,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void the_end_is_read_too() {
+  void an_unconsumed_record_at_the_log_end_is_a_violation() {
     readByFirst(5);
     leave(first);
     readBySecond(6);
@@ -191,7 +191,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void it_is_the_record_that_was_acknowledged_there() {
+  void a_record_that_differs_from_the_acknowledged_one_is_a_violation() {
     readByFirst(5);
     leave(first);
     readBySecond(6);
@@ -201,7 +201,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void records_lie_in_the_order_of_writing() {
+  void records_out_of_write_order_are_a_violation() {
     acknowledge(1);
     ledger.acknowledged(PARTITION, 1, 0);
 
@@ -209,7 +209,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void nobody_reads_what_it_was_not_assigned() {
+  void reading_an_unassigned_partition_is_a_violation() {
     consume(first, 0, 5);
     leave(first);
     readBySecond(6);
@@ -218,7 +218,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void every_member_comes_to_an_end() {
+  void a_member_that_neither_leaves_nor_is_killed_is_a_violation() {
     readByFirst(5);
 
     assertBroken("first neither left nor was killed");

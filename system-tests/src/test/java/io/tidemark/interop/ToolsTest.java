@@ -41,7 +41,7 @@ class ToolsTest {
   }
 
   @Test
-  void both_print_the_same() throws Exception {
+  void kafka_tools_print_the_same_output_for_tidemark_and_kafka() throws Exception {
     for (String line : Files.readAllLines(Path.of("src/test/resources/tools.txt"))) {
       if (line.startsWith("kafka-")) {
         compare(line);

@@ -61,7 +61,7 @@ class CutOffLeader {
 
   @Test
   @Order(1)
-  void a_cut_off_leader_acknowledges_nothing_and_another_takes_over() throws Exception {
+  void an_isolated_leader_acknowledges_nothing_and_another_takes_over() throws Exception {
     cluster.conduct(
         "the first leader is cut off",
         () -> {
@@ -106,7 +106,7 @@ class CutOffLeader {
 
   @Test
   @Order(3)
-  void a_leader_that_comes_back_cuts_its_log_exactly_where_it_diverged() throws Exception {
+  void a_returning_leader_truncates_its_log_exactly_where_it_diverged() throws Exception {
     cluster.conduct(
         "the second leader has cut its log",
         () -> {

@@ -51,7 +51,7 @@ class LeaderExit {
 
   @Test
   @Order(2)
-  void writes_go_on_after_the_end_of_the_leaders_process() throws Exception {
+  void writes_continue_after_the_leader_process_exits() throws Exception {
     cluster.conduct(
         "the leader is replaced",
         () -> {

@@ -40,7 +40,8 @@ class OneWayCut {
 
   @Test
   @Order(1)
-  void another_leads_when_the_followers_hear_their_leader_no_more() throws Exception {
+  void a_new_leader_is_elected_when_the_followers_stop_receiving_from_the_leader()
+      throws Exception {
     cluster.conduct(
         "the leader is heard again",
         () -> {
@@ -67,7 +68,7 @@ class OneWayCut {
 
   @Test
   @Order(2)
-  void a_leader_that_hears_its_followers_no_more_acknowledges_nothing() throws Exception {
+  void a_leader_that_stops_receiving_from_its_followers_acknowledges_nothing() throws Exception {
     cluster.conduct(
         "the followers are heard again",
         () -> {

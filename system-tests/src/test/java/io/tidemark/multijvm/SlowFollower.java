@@ -50,7 +50,8 @@ class SlowFollower {
 
   @Test
   @Order(1)
-  void a_suspended_follower_leaves_the_isr_after_the_lag_time_and_writes_go_on() throws Exception {
+  void a_suspended_follower_leaves_the_isr_after_the_lag_time_and_writes_continue()
+      throws Exception {
     cluster.conduct(
         "the follower is left behind",
         () -> {
@@ -79,7 +80,7 @@ class SlowFollower {
 
   @Test
   @Order(2)
-  void it_is_in_sync_again_when_it_has_caught_up() throws Exception {
+  void the_follower_rejoins_the_isr_when_it_has_caught_up() throws Exception {
     cluster.conduct(
         "the follower has caught up",
         () -> {

@@ -51,7 +51,7 @@ class WipedDisk {
 
   @Test
   @Order(1)
-  void a_follower_with_an_empty_directory_takes_everything_again() throws Exception {
+  void a_follower_with_an_empty_directory_replicates_everything_again() throws Exception {
     cluster.conduct(
         "the wiped node is in sync",
         () -> {

@@ -92,7 +92,7 @@ class AdministrationTest {
   }
 
   @Test
-  void running_clients_start_anew_in_a_new_topic_of_the_same_name() throws Exception {
+  void running_clients_start_over_in_a_recreated_topic() throws Exception {
     create(NewTopic.assigned("again", List.of(List.of(1, 2), List.of(2, 3), List.of(3, 1))));
     get(admin.reassignPartition("again", 0, List.of(2, 1)));
     get(admin.electPreferredLeader("again", 0));

@@ -17,7 +17,7 @@ class LogRepairTest {
       TidemarkTestKit.threeNodes().withSettings("tidemark.storage.scrub-interval = 1s");
 
   @Test
-  void a_damaged_log_is_filled_again_from_another_replica_and_nobody_notices() throws IOException {
+  void a_damaged_log_is_refilled_from_another_replica_without_client_errors() throws IOException {
     TIDEMARK.createTopic("orders", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "orders")) {
       TestNodes.await(numbers.write(50));
@@ -41,7 +41,7 @@ class LogRepairTest {
   }
 
   @Test
-  void damage_that_nobody_reads_is_found_and_repaired() throws IOException {
+  void damage_in_unread_data_is_found_and_repaired() throws IOException {
     TIDEMARK.createTopic("events", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "events")) {
       TestNodes.await(numbers.write(50));

@@ -150,7 +150,7 @@ class OperatingExamplesTest {
   }
 
   @Test
-  void a_group_is_reset_and_its_lag_tells() {
+  void resetting_a_group_changes_its_lag() {
     TIDEMARK.createTopic("cups", 1);
     Producer<String, String> cups =
         Producer.create(

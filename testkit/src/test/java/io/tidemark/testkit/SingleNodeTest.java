@@ -37,7 +37,7 @@ class SingleNodeTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
   @Test
-  void what_is_written_is_read() {
+  void written_records_are_read_back() {
     TIDEMARK.createTopic("written", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "written")) {
       TestNodes.await(numbers.write(100));
@@ -46,7 +46,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_node_that_was_killed_comes_back_with_its_records_and_the_client_goes_on() {
+  void a_killed_node_restarts_with_its_records_and_the_client_continues() {
     TIDEMARK.createTopic("killed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "killed")) {
       TestNodes.await(numbers.write(100));
@@ -62,12 +62,12 @@ class SingleNodeTest {
   }
 
   @Test
-  void the_node_is_one_as_an_application_has_it() {
+  void a_test_node_exposes_the_same_extension_as_an_application_node() {
     assertEquals(1, Tidemark.get(TIDEMARK.node(1)).brokerId());
   }
 
   @Test
-  void whoever_asks_for_a_replica_that_cannot_be_disturbs_no_other() {
+  void a_request_for_an_invalid_replica_does_not_affect_other_replicas() {
     TIDEMARK.createTopic("well", 1);
     TidemarkClient client = TIDEMARK.client();
     TopicDescription none = TestNodes.await(client.describeTopic("none"));
@@ -107,7 +107,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_client_that_is_first_used_during_a_cut_keeps_to_it() {
+  void a_client_first_used_during_a_network_partition_is_isolated_too() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       kit.isolate(1);
       CompletionStage<TopicDescription> pendingDescription = kit.client().describeTopic(null);
@@ -122,7 +122,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_node_that_is_not_there_is_told_so() {
+  void an_unknown_node_id_is_rejected() {
     assertEquals(
         "node 2; there are 1 to 1",
         assertThrows(IllegalArgumentException.class, () -> TIDEMARK.kill(2)).getMessage());
@@ -130,7 +130,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void without_junit_its_files_go_when_it_is_closed() {
+  void without_junit_the_test_kit_deletes_its_files_on_close() {
     Path directory;
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings("tidemark.broker.rack = home").start()) {
@@ -144,7 +144,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void a_node_that_cannot_start_is_told_and_leaves_nothing_behind() {
+  void a_failed_node_start_is_reported_and_leaves_nothing_behind() {
     TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings("tidemark.replication.flush = never");
 
@@ -155,7 +155,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void what_is_asked_of_a_test_kit_that_does_not_run_is_told_so() {
+  void a_test_kit_that_is_not_running_rejects_calls_with_a_clear_error() {
     TidemarkTestKit kit = TidemarkTestKit.singleNode();
 
     for (Executable method :

@@ -36,7 +36,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void the_leader_is_cut_off_and_comes_back() {
+  void the_leader_is_isolated_and_rejoins() {
     TIDEMARK.createTopic("cut", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "cut")) {
       TestNodes.await(numbers.write(100));
@@ -70,7 +70,7 @@ class ThreeNodesTest {
 
   /** It still answers clients, and its log ends before what the group has committed. */
   @Test
-  void a_group_does_not_begin_again_because_of_a_deposed_leader() {
+  void a_deposed_leader_does_not_make_a_group_reset_its_offsets() {
     TIDEMARK.createTopic("deposed", 1);
     try (Numbers numbers = new Numbers(TIDEMARK, "deposed")) {
       TestNodes.await(numbers.write(10));

@@ -110,7 +110,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
-  void a_fenced_producer_learns_who_replaced_it_and_when() {
+  void a_fenced_producer_learns_which_producer_replaced_it_and_when() {
     TIDEMARK.createTopic("fenced", 1);
     Producer<String, String> first = Producer.create(producerSettings.withTransactionalId("same"));
 
@@ -138,7 +138,7 @@ class TransactionsExamplesTest {
   }
 
   @Test
-  void wrong_uses_say_what_to_do() {
+  void api_misuse_errors_explain_the_fix() {
     assertThrows(
         IllegalStateException.class, () -> Producer.create(producerSettings).transact(tx -> {}));
     assertThrows(

@@ -26,7 +26,7 @@ class DemoLedgerTest {
   }
 
   @Test
-  void only_what_was_sent_as_that_record_to_that_partition_is_that_record() {
+  void a_record_matches_only_with_its_own_number_partition_and_content() {
     int record = ledger.sending(bytes(1), 0);
 
     assertTrue(ledger.isRecord(record, 0, bytes(1)));
@@ -65,7 +65,7 @@ class DemoLedgerTest {
   }
 
   @Test
-  void the_longest_stall_is_that_of_a_partition_in_which_something_waited() {
+  void the_longest_stall_counts_only_time_with_unacknowledged_records() {
     ledger.sending(bytes(0), 0);
     ledger.acknowledged(0, 5 * MILLI);
     ledger.sending(bytes(1), 1_000 * MILLI);

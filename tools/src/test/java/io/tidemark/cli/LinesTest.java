@@ -47,7 +47,7 @@ class LinesTest {
   }
 
   @Test
-  void of_a_longer_line_only_one_byte_more_is_kept_and_its_length() throws IOException {
+  void an_overlong_line_keeps_its_length_and_one_byte_beyond_the_limit() throws IOException {
     Path file = Files.writeString(dir.resolve("file"), "abcdefgh\nx\n", ISO_8859_1);
 
     try (Lines lines = new Lines(file, 3)) {

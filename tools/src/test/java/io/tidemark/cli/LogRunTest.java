@@ -147,7 +147,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void a_range_of_sequence_numbers_or_of_offsets_is_kept_to() throws IOException {
+  void a_dump_respects_a_range_of_sequence_numbers_or_offsets() throws IOException {
     LogRun.Range second = new LogRun.Range(2, 3, false, 0, Long.MAX_VALUE, false);
     LogRun.Range offsetOne = new LogRun.Range(1, Long.MAX_VALUE, true, 1, 1, true);
 
@@ -189,7 +189,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void verify_tells_what_it_read_and_how_fast() throws IOException {
+  void verify_reports_the_amount_read_and_the_speed() throws IOException {
     String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
 
     assertEquals(IDENTITY + "2 persistence ids, 7 entries, 0.1 MB in SECONDS: ok\n", printed);
@@ -200,7 +200,8 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void the_first_damaged_entry_is_told_with_file_position_and_sequence_number() throws IOException {
+  void the_first_damaged_entry_is_reported_with_file_position_and_sequence_number()
+      throws IOException {
     flip(segment(), 260);
 
     String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
@@ -220,7 +221,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void damage_of_a_snapshot_and_a_folder_without_its_id_is_told() throws IOException {
+  void a_damaged_snapshot_and_a_folder_without_its_id_are_reported() throws IOException {
     Path snapshots = directory.resolve("snapshots/cart%7c%1b%5b2%4a");
     try (Stream<Path> files = Files.list(snapshots)) {
       flip(files.findFirst().orElseThrow(), 42);
@@ -238,8 +239,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
-  void a_write_that_was_cut_short_is_no_damage_and_a_directory_that_was_not_closed_is_told()
-      throws IOException {
+  void a_torn_write_is_not_damage_and_an_unclosed_directory_is_reported() throws IOException {
     Files.delete(directory.resolve("clean-shutdown"));
     byte[] bytes = Files.readAllBytes(segment());
     bytes[800] = 1;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class MainTest {
 
   @Test
-  void a_failure_with_a_file_names_the_file_and_what_is_wrong_with_it() {
+  void a_file_error_names_the_file_and_the_cause() {
     assertEquals("d/e: no such file or directory", Main.messageOf(new NoSuchFileException("d/e")));
     assertEquals("d: permission denied", Main.messageOf(new AccessDeniedException("d")));
     assertEquals(
@@ -24,7 +24,7 @@ class MainTest {
   }
 
   @Test
-  void what_is_wrapped_around_a_failure_without_a_word_of_its_own_is_left_out() {
+  void wrapper_exceptions_without_their_own_message_are_omitted() {
     assertEquals(
         "disk gone",
         Main.messageOf(

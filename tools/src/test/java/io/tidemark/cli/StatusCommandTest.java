@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class StatusCommandTest {
   @Test
-  void scripts_can_tell_a_node_without_status_from_a_wrong_address() {
+  void scripts_can_distinguish_a_node_without_status_from_a_wrong_address() {
     assertEquals(
         3, Main.execute("status", "--json", "--at", "127.0.0.1:" + FreePorts.find(1).get(0)));
     assertEquals(2, Main.execute("status", "--at", "127.0.0.1"));

@@ -89,7 +89,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void it_finds_its_coordinator_joins_and_reads_what_it_is_given() {
+  void a_member_finds_its_coordinator_joins_and_reads_its_assigned_partitions() {
     did(member.timePassed(now));
     assertEquals(List.of(new MemberEffect.FindCoordinator()), effects);
 
@@ -105,7 +105,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void what_it_is_to_give_up_it_holds_until_what_was_read_is_committed() {
+  void a_member_holds_a_revoked_partition_until_its_consumed_offsets_are_committed() {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
     assertTrue(effects.contains(new Revoke(P1)));
@@ -121,7 +121,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void it_waits_for_commits_no_longer_than_the_drain_time_out() {
+  void a_member_waits_for_commits_no_longer_than_the_drain_timeout() {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
     did(member.stopped(P1, new CommittedOffset(P1, 9, 2), now));
@@ -136,7 +136,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void it_gives_nothing_up_that_is_still_read_however_long_that_takes() {
+  void a_member_never_releases_a_partition_that_is_still_being_read() {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
     answerHeartbeat(new Assigned(ErrorCode.NONE, 2, 11, null, false));
@@ -147,7 +147,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_member_that_is_unknown_loses_everything_and_joins_anew() {
+  void an_unknown_member_loses_its_partitions_and_rejoins() {
     joined(P0);
     commit(1, P0, 8);
 
@@ -203,7 +203,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void what_was_read_before_a_partition_was_elsewhere_does_not_take_the_group_back() {
+  void a_commit_from_before_a_reassignment_does_not_rewind_the_group_offset() {
     joined(P0);
     answerHeartbeat(new Failed(ErrorCode.UNKNOWN_MEMBER_ID, "who?"));
     List<AssignedPartition> further = List.of(new AssignedPartition(P0, "orders", 20, 2));
@@ -249,7 +249,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_commit_that_nobody_takes_fails_in_the_end() {
+  void a_commit_that_no_coordinator_accepts_eventually_fails() {
     joined(P0);
     commit(1, P0, 8);
 
@@ -261,7 +261,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_coordinator_that_has_been_replaced_is_not_believed() {
+  void a_response_from_a_replaced_coordinator_is_ignored() {
     joined(P0);
     answerHeartbeat(assigned(5, 20, P0, P1));
 
@@ -272,7 +272,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void it_leaves_when_all_that_it_read_is_committed() {
+  void a_member_leaves_after_all_consumed_offsets_are_committed() {
     joined(P0);
     did(member.leave(now));
     assertTrue(effects.contains(new Revoke(P0)));
@@ -287,7 +287,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void it_ends_when_the_group_does_not_take_it() {
+  void a_member_stops_when_the_group_rejects_it() {
     did(member.coordinatorFound(1, 3, now));
 
     answerHeartbeat(new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, "full"));
@@ -297,7 +297,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_consumer_outside_the_group_is_told_why_it_may_not_commit() {
+  void a_rejected_commit_from_outside_the_group_reports_the_reason() {
     GroupMember alone =
         new GroupMember(new MemberSettings("billing", "", List.of(), 1_000, 10_000, 5_000, 60_000));
     did(alone.coordinatorFound(1, 3, now));
@@ -318,7 +318,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_commit_that_is_not_taken_in_time_tells_what_the_coordinator_said() {
+  void a_commit_timeout_reports_the_last_coordinator_error() {
     joined(P0);
     commit(1, P0, 9);
     answerCommit(new Failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "it reads its log"));
@@ -335,7 +335,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void what_is_read_after_an_unclean_election_is_committed_although_its_offset_is_lower() {
+  void offsets_read_after_an_unclean_election_are_committed_although_they_are_lower() {
     joined(P0);
     did(member.commit(1, List.of(new CommittedOffset(P0, 3, 3)), now));
 
@@ -349,7 +349,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_partition_is_held_until_what_was_read_after_an_unclean_election_is_committed() {
+  void a_partition_is_held_until_offsets_read_after_an_unclean_election_are_committed() {
     joined(P0, P1);
     answerHeartbeat(assigned(2, 11, P0));
     did(member.stopped(P1, new CommittedOffset(P1, 4, 3), now));

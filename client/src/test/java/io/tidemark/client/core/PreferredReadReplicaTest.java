@@ -73,7 +73,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void it_goes_where_the_leader_sends_it_and_stays_there() {
+  void a_reader_switches_to_the_preferred_replica_and_stays_there() {
     theLeaderNamesAPreferredReadReplica();
 
     assertEquals(List.of(new ReaderEffect.Deliver(served(), CLOSER)), answer(served()));
@@ -98,7 +98,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void only_the_leader_s_word_that_an_offset_is_out_of_range_counts() {
+  void only_an_out_of_range_error_from_the_leader_is_final() {
     theLeaderNamesAPreferredReadReplica();
     answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
 
@@ -107,7 +107,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void a_closer_replica_whose_disk_fails_is_left_and_the_reader_does_not_give_up() {
+  void a_reader_leaves_a_preferred_replica_with_a_disk_error_and_continues() {
     theLeaderNamesAPreferredReadReplica();
 
     answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
@@ -116,7 +116,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void what_the_leader_s_disk_does_not_give_is_read_from_another_in_sync() {
+  void a_disk_error_on_the_leader_makes_the_reader_use_another_in_sync_replica() {
     answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
     assertEquals(2, asked.broker());
     answer(failed(ErrorCode.NOT_LEADER_OR_FOLLOWER));
@@ -128,7 +128,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void who_could_not_give_one_offset_is_asked_for_the_next() {
+  void a_replica_that_failed_for_one_offset_is_tried_again_for_the_next() {
     answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
     assertEquals(2, asked.broker());
     reader.cancelRead();
@@ -142,7 +142,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void a_reader_gives_up_when_no_disk_has_what_it_reads() {
+  void a_reader_fails_when_every_replica_has_a_disk_error() {
     for (int disk = 0; disk < 4; disk++) {
       answer(failed(ErrorCode.KAFKA_STORAGE_ERROR));
     }
@@ -153,7 +153,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void a_closer_replica_that_does_not_answer_is_left() {
+  void a_reader_leaves_a_preferred_replica_that_does_not_respond() {
     theLeaderNamesAPreferredReadReplica();
     now += 3_000 * MS;
 
@@ -164,7 +164,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void after_a_while_it_tells_its_rack_again() {
+  void a_reader_sends_its_rack_again_after_a_delay() {
     theLeaderNamesAPreferredReadReplica();
     answer(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
     answer(served());
@@ -198,7 +198,7 @@ class PreferredReadReplicaTest {
   }
 
   @Test
-  void offsets_are_asked_of_the_leader() {
+  void offset_lookups_go_to_the_leader() {
     theLeaderNamesAPreferredReadReplica();
     answer(served());
 

@@ -41,7 +41,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void it_finds_the_leader_and_then_fetches_from_it() {
+  void a_reader_finds_the_leader_and_then_fetches_from_it() {
     List<ReaderEffect> asked = reader.read(5, -1, 100, 0);
 
     List<ReaderEffect> sent = reader.described(TOPIC, led(1, 3), 1);
@@ -76,7 +76,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void what_lies_behind_a_gap_is_not_delivered() {
+  void records_after_a_gap_are_not_delivered() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
@@ -92,7 +92,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_replica_that_skips_the_wanted_offset_is_no_source_of_it() {
+  void a_replica_that_skips_the_requested_offset_causes_a_storage_error() {
     ReaderCore only = new ReaderCore(0, 1, "");
     only.read(5, -1, 100, 0);
     long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
@@ -114,7 +114,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_replica_that_does_not_lead_makes_it_look_up_and_try_again() {
+  void a_not_leader_error_makes_the_reader_look_up_the_leader_and_retry() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
     FetchResponse moved = FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, 4);
@@ -138,7 +138,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_late_answer_makes_it_look_for_a_new_leader_again_and_again() {
+  void a_late_response_makes_the_reader_look_for_a_new_leader_repeatedly() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
     reader.answered(id, holding(batchAt(5)), 2);
@@ -151,7 +151,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void callers_that_give_up_early_do_not_hide_a_silent_leader() {
+  void callers_that_cancel_early_do_not_hide_a_silent_leader() {
     reader.read(5, -1, 100, 0);
     reader.described(TOPIC, led(1, 3), 1);
     reader.cancelRead();
@@ -176,7 +176,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void an_offset_that_is_not_there_is_told_and_not_reset() {
+  void an_out_of_range_offset_is_reported_and_not_reset() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
 
@@ -187,7 +187,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void an_answer_that_does_not_come_is_asked_for_again() {
+  void an_unanswered_request_is_retried() {
     reader.read(5, -1, 100, 0);
     reader.described(TOPIC, led(1, 3), 1);
 
@@ -198,7 +198,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void the_latest_offset_is_asked_for_until_the_leader_knows_it() {
+  void a_latest_offset_request_is_retried_until_the_leader_can_answer_it() {
     reader.described(TOPIC, led(1, 3), 0);
     ReaderEffect.Send first = (ReaderEffect.Send) reader.find(Position.LATEST, -1, 1).get(0);
     CurrentLeader leader = new CurrentLeader(1, 3);
@@ -221,7 +221,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void what_the_disk_of_the_only_replica_to_read_does_not_give_is_told_and_not_asked_for_again() {
+  void a_disk_error_on_the_only_readable_replica_is_reported_and_not_retried() {
     ReaderCore only = new ReaderCore(0, 1, "");
     only.read(5, -1, 100, 0);
     long id = fetchIn(only.described(TOPIC, led(1, 3), 1)).requestId();
@@ -241,7 +241,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void what_takes_long_is_complained_of_once_with_the_reason() {
+  void a_slow_request_causes_one_warning_with_the_reason() {
     reader.find(Position.LATEST, -1, 0);
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, reader.lastFailure().error());
     assertTrue(errorsToReport(4_900 * MS).isEmpty());
@@ -255,7 +255,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void after_an_answer_the_next_outage_is_complained_of_again() {
+  void the_next_outage_after_a_response_causes_a_new_warning() {
     reader.read(5, -1, 100, 0);
     assertEquals(1, errorsToReport(5_000 * MS).size());
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 5_001 * MS)).requestId();
@@ -267,7 +267,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void offsets_are_the_leader_s_also_for_who_reads_another_replica() {
+  void offset_lookups_go_to_the_leader_even_when_reading_from_a_follower() {
     ReaderCore follower = new ReaderCore(0, 2, "");
     follower.find(Position.LATEST, -1, 0);
 
@@ -278,7 +278,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_replica_is_not_looked_for_where_none_is() {
+  void a_reader_sends_no_request_to_a_broker_without_a_replica() {
     ReaderCore other = new ReaderCore(0, 9, "");
     other.read(5, -1, 100, 0);
 
@@ -289,7 +289,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void what_was_given_up_makes_way_for_the_next() {
+  void a_cancelled_read_does_not_affect_the_next_read() {
     reader.read(5, -1, 100, 0);
     long id = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
     reader.cancelRead();
@@ -301,7 +301,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_leader_of_an_older_epoch_than_what_was_read_is_not_asked() {
+  void a_reader_does_not_fetch_from_a_leader_older_than_the_last_read_epoch() {
     reader.read(20, 4, 100, 0);
 
     List<ReaderEffect> old = reader.described(TOPIC, led(1, 3), 300 * MS);
@@ -312,7 +312,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void offsets_are_not_looked_up_at_a_leader_of_an_older_epoch_than_what_was_read() {
+  void a_reader_does_not_look_up_offsets_at_a_leader_older_than_the_last_read_epoch() {
     for (Position position : Position.values()) {
       ReaderCore other = new ReaderCore(0, -1, "");
       other.notBefore(4);
@@ -335,7 +335,7 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_partition_that_does_not_exist_is_given_up_after_half_a_minute() {
+  void reading_a_nonexistent_partition_fails_after_30_seconds() {
     reader.read(0, -1, 100, 0);
     reader.described(null, null, 1);
 

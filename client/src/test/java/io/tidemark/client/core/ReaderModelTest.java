@@ -39,14 +39,14 @@ class ReaderModelTest {
   private int outOfRange;
 
   @Test
-  void what_was_read_last_of_each_offset_is_what_the_log_holds() {
+  void the_last_record_read_at_each_offset_matches_the_log() {
     run(FIRST_SEED);
     assertTrue(RUNS < 100 || truncations > RUNS / 10, truncations + " truncations");
     assertTrue(RUNS < 100 || outOfRange > RUNS / 10, outOfRange + " times out of range");
   }
 
   @Test
-  void the_same_holds_with_seeds_that_nobody_has_tried() {
+  void reads_match_the_log_with_random_seeds() {
     run(ThreadLocalRandom.current().nextLong(1L << 40));
   }
 
@@ -61,7 +61,7 @@ class ReaderModelTest {
   }
 
   @Test
-  void a_reader_that_believes_deposed_leaders_is_found() {
+  void the_model_detects_a_reader_that_trusts_deposed_leaders() {
     boolean found = false;
     for (long seed = 1; seed <= 400 && !found; seed++) {
       try {

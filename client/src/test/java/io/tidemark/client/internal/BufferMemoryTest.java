@@ -19,7 +19,7 @@ class BufferMemoryTest {
   }
 
   @Test
-  void what_fits_is_taken_and_what_does_not_is_not() {
+  void memory_is_reserved_only_if_the_request_fits() {
     assertTrue(memory.tryReserve(60));
     assertFalse(memory.tryReserve(41));
     assertTrue(memory.tryReserve(40));
@@ -27,7 +27,7 @@ class BufferMemoryTest {
   }
 
   @Test
-  void those_that_wait_are_served_in_their_order_and_before_newcomers() {
+  void waiting_requests_are_served_in_order_and_before_new_ones() {
     memory.tryReserve(100);
     CompletableFuture<Boolean> large = reserve(90);
     CompletableFuture<Boolean> small = reserve(10);
@@ -43,7 +43,7 @@ class BufferMemoryTest {
   }
 
   @Test
-  void once_closed_nothing_is_taken_and_those_that_wait_are_told() {
+  void a_closed_buffer_rejects_reservations_and_notifies_waiting_requests() {
     memory.tryReserve(100);
     CompletableFuture<Boolean> waiting = reserve(10);
 
@@ -58,7 +58,7 @@ class BufferMemoryTest {
   }
 
   @Test
-  void an_empty_one_is_closed_at_once() {
+  void an_empty_buffer_closes_at_once() {
     assertTrue(memory.close().toCompletableFuture().isDone());
   }
 

@@ -22,7 +22,7 @@ class FetchMemoryTest {
   }
 
   @Test
-  void the_more_partitions_there_are_the_less_is_fetched_of_each() {
+  void the_fetch_size_per_partition_shrinks_as_partitions_are_added() {
     FetchMemory.Share first = memory.open();
     assertEquals(MIB, first.fetchBytes(MIB, 3));
 
@@ -37,7 +37,7 @@ class FetchMemoryTest {
   }
 
   @Test
-  void a_partition_that_is_given_up_leaves_its_part_to_the_others() {
+  void a_revoked_partition_releases_its_share_to_the_others() {
     FetchMemory.Share a = memory.open();
     List<FetchMemory.Share> others = new ArrayList<>();
     for (int i = 0; i < 99; i++) {
@@ -54,7 +54,7 @@ class FetchMemoryTest {
   }
 
   @Test
-  void what_is_held_goes_with_the_last_record_of_its_answer() {
+  void memory_is_released_with_the_last_record_of_its_response() {
     FetchMemory.Share share = memory.open();
     share.fetched(9, 100);
     share.fetched(19, 50);
@@ -70,7 +70,7 @@ class FetchMemoryTest {
   }
 
   @Test
-  void while_it_is_full_whoever_has_something_waits_until_it_is_handed_on() {
+  void when_memory_is_full_a_partition_with_buffered_records_waits_until_they_are_emitted() {
     FetchMemory.Share a = memory.open();
     FetchMemory.Share b = memory.open();
     a.fetched(9, 4 * MIB);
@@ -89,7 +89,7 @@ class FetchMemoryTest {
   }
 
   @Test
-  void whoever_waits_when_its_partition_is_given_up_does_not_wait_for_ever() {
+  void a_waiting_fetch_completes_when_its_partition_is_revoked() {
     FetchMemory.Share share = memory.open();
     share.fetched(9, 20 * MIB);
     CompletionStage<Done> next = share.mayFetch();

@@ -20,7 +20,7 @@ class SharedLookUpsTest {
   }
 
   @Test
-  void another_topic_gets_its_own() {
+  void another_topic_gets_its_own_lookup() {
     assertNotSame(get("orders", 0), get("invoices", 0));
   }
 

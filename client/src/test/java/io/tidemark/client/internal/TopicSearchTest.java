@@ -12,7 +12,7 @@ class TopicSearchTest {
   private final TopicSearch search = new TopicSearch(List.of("orders"));
 
   @Test
-  void a_missing_topic_is_asked_for_and_complained_of_once() {
+  void a_missing_topic_is_looked_up_and_causes_one_warning() {
     assertEquals(List.of("orders"), search.due(0));
     search.described("orders", false, 0);
     assertTrue(search.due(SECOND / 2).isEmpty());
@@ -26,7 +26,7 @@ class TopicSearchTest {
   }
 
   @Test
-  void one_that_was_found_is_asked_for_no_more() {
+  void a_found_topic_is_not_looked_up_again() {
     search.described("orders", true, 0);
 
     assertTrue(search.due(SECOND).isEmpty());
@@ -34,7 +34,7 @@ class TopicSearchTest {
   }
 
   @Test
-  void one_that_does_not_exist_is_given_up_after_half_a_minute() {
+  void the_search_for_a_nonexistent_topic_fails_after_30_seconds() {
     search.described("orders", false, SECOND);
     search.described("orders", false, 20 * SECOND);
 
@@ -43,12 +43,12 @@ class TopicSearchTest {
   }
 
   @Test
-  void one_of_which_no_broker_has_told_is_not_given_up() {
+  void the_search_continues_while_no_broker_has_responded() {
     assertTrue(search.timeoutError(3_600 * SECOND).isEmpty());
   }
 
   @Test
-  void silence_is_told_as_silence() {
+  void the_warning_says_when_no_broker_responds() {
     assertTrue(search.errorsToReport(5 * SECOND).get(0).contains("no broker answers"));
   }
 }

@@ -30,7 +30,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_consumer_that_stopped_to_read_gives_up_what_it_is_not_to_have_again() {
+  void an_eager_consumer_releases_partitions_that_are_not_assigned_to_it_again() {
     GroupMember member = member();
 
     member.take(assigned(5, ONE));
@@ -41,7 +41,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_consumer_that_reads_on_keeps_a_partition_until_it_joins_without_it() {
+  void a_cooperative_consumer_keeps_a_partition_until_it_rejoins_without_it() {
     GroupMember member = member(ONE, TWO);
 
     member.take(assigned(5, ONE));
@@ -51,7 +51,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void a_consumer_reads_on_as_before_until_it_joins_for_a_new_assignment() {
+  void a_consumer_keeps_its_assignment_until_it_rejoins() {
     GroupMember member = member();
     member.take(assigned(5, ONE, TWO));
 
@@ -63,7 +63,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void another_generation_alone_does_not_concern_the_consumer() {
+  void a_generation_change_alone_does_not_make_the_consumer_rejoin() {
     GroupMember member = member();
     member.take(assigned(5, ONE));
     int reported = member.reportGeneration();

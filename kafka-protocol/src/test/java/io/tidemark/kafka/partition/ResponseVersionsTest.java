@@ -166,7 +166,7 @@ class ResponseVersionsTest {
 
   @ParameterizedTest
   @MethodSource("produces")
-  void a_refused_produce(short version) {
+  void a_produce_error_response_is_serializable_in_every_version(short version) {
     ProduceRequestData data = new ProduceRequestData().setAcks((short) -1);
     MemoryRecords records =
         MemoryRecords.withRecords(Compression.NONE, new SimpleRecord("value".getBytes()));
@@ -184,7 +184,7 @@ class ResponseVersionsTest {
 
   @ParameterizedTest
   @MethodSource("fetches")
-  void a_refused_fetch(short version) {
+  void a_fetch_error_response_is_serializable_in_every_version(short version) {
     FetchRequestData data = new FetchRequestData().setMaxWaitMs(500).setMinBytes(1);
     data.topics()
         .add(
@@ -200,7 +200,7 @@ class ResponseVersionsTest {
 
   @ParameterizedTest
   @MethodSource("listOffsets")
-  void a_refused_search_for_offsets(short version) {
+  void a_list_offsets_error_response_is_serializable_in_every_version(short version) {
     ListOffsetsRequestData data = new ListOffsetsRequestData();
     data.topics()
         .add(
@@ -216,7 +216,7 @@ class ResponseVersionsTest {
 
   @ParameterizedTest
   @MethodSource("metadata")
-  void the_cluster(short version) {
+  void a_metadata_response_is_serializable_in_every_version(short version) {
     MetadataRequestData data = new MetadataRequestData().setTopics(version == 0 ? List.of() : null);
 
     new MetadataRequests(1, broker, true)
@@ -227,7 +227,8 @@ class ResponseVersionsTest {
 
   @ParameterizedTest
   @MethodSource("offsetFetches")
-  void offsets_that_another_broker_knows(short version) {
+  void an_offset_fetch_response_from_a_non_coordinator_is_serializable_in_every_version(
+      short version) {
     OffsetFetchRequestData data = new OffsetFetchRequestData();
     if (version < 8) {
       data.setGroupId("group");

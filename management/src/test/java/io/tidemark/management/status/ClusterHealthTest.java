@@ -27,7 +27,7 @@ class ClusterHealthTest {
   }
 
   @Test
-  void partitions_are_counted_by_what_they_lack() {
+  void partitions_are_counted_by_kind_of_problem() {
     assertEquals(new ClusterHealth(0, 0, 1, 0, 0, 0), ClusterHealth.of(image(1, 1, 2, 3)));
     assertEquals(new ClusterHealth(0, 0, 1, 0, 1, 0), ClusterHealth.of(image(1, 1, 2)));
     assertEquals(new ClusterHealth(0, 0, 1, 0, 1, 1), ClusterHealth.of(image(1, 1)));

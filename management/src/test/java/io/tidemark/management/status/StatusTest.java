@@ -100,7 +100,7 @@ class StatusTest {
   }
 
   @Test
-  void a_dead_process_is_down_before_the_controller_knows() {
+  void a_dead_process_is_shown_as_down_before_the_controller_detects_it() {
     peers.put(3, Peer.without(Contact.ENDED));
     assertOnly(Kind.NODE_DOWN, "2 of 3 left, and needs 2");
     assertEquals("Node 3 is down", status().summary());
@@ -114,7 +114,7 @@ class StatusTest {
   }
 
   @Test
-  void a_cut_between_two_other_nodes_needs_the_word_of_both() {
+  void a_broken_link_between_two_other_nodes_is_shown_only_when_both_report_it() {
     reports(2, SOUND, WHOLE, 3);
     assertTrue(status().healthy());
     reports(3, SOUND, WHOLE, 2);
@@ -150,7 +150,7 @@ class StatusTest {
   }
 
   @Test
-  void the_wrong_clock_may_be_that_of_the_node_that_looks() {
+  void clock_skew_can_be_attributed_to_the_local_node() {
     List.of(2, 3).forEach(id -> peers.put(id, Peer.of(peers.get(id).report(), -300_000)));
     assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
   }
@@ -221,7 +221,7 @@ class StatusTest {
   }
 
   @Test
-  void a_log_line_becomes_an_event_on_this_clock() {
+  void a_log_line_becomes_an_event_with_a_local_clock_timestamp() {
     var notices =
         List.of(
             new BrokerStatus.Notice(

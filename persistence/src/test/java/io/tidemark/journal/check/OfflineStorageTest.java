@@ -105,7 +105,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void a_log_that_is_deleted_as_a_whole_and_one_that_never_was_are_sound() throws IOException {
+  void a_fully_deleted_log_and_a_nonexistent_log_are_not_damaged() throws IOException {
     fixture.commit("a", 1, "one");
     LogFixture.delete(fixture.log("a"), 1);
 
@@ -117,7 +117,7 @@ class OfflineStorageTest {
 
   /** One damaged byte, or a file cut short: told exactly when a start or a reader would fail. */
   @Test
-  void what_is_told_as_damage_is_what_would_not_be_served() throws IOException {
+  void the_offline_check_reports_the_same_damage_as_a_real_read() throws IOException {
     long seed = System.nanoTime();
     System.out.println("OfflineStorageTest seed " + seed);
     Random random = new Random(seed);
@@ -206,7 +206,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void what_a_power_loss_has_left_in_write_ahead_files_only_is_told_and_no_damage()
+  void entries_left_only_in_write_ahead_files_by_a_power_loss_are_reported_as_pending()
       throws IOException {
     fixture.commit("a", 1, "a1");
     ManualExecutor background = new ManualExecutor();
@@ -257,7 +257,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void a_segment_of_a_newer_version_is_told_as_such() throws IOException {
+  void a_segment_of_a_newer_version_is_reported_as_newer() throws IOException {
     fixture.commit("a", 1, "one");
     Path segment = fixture.segments("a").get(0);
     byte[] bytes = Files.readAllBytes(segment);
@@ -277,7 +277,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void snapshots_are_read_and_damaged_ones_told() throws IOException {
+  void snapshots_are_read_and_damaged_ones_are_reported() throws IOException {
     SnapshotFiles snapshots = new SnapshotFiles(directory.resolve("snapshots"));
     for (int i = 1; i <= 2; i++) {
       SnapshotFiles.Content content = new SnapshotFiles.Content(4, "m", new byte[] {1, 2, 3});
@@ -296,7 +296,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void the_use_of_the_directory_is_told_without_locking_it() throws IOException {
+  void the_check_reports_whether_the_directory_is_in_use_without_locking_it() throws IOException {
     assertEquals(OfflineStorage.Use.CLOSED, OfflineStorage.open(directory).use());
     try (StorageDirectory held = StorageDirectory.open(directory, OptionalInt.empty())) {
       Map<Path, byte[]> before = contents(directory);
@@ -312,7 +312,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void a_write_ahead_file_that_has_lost_what_was_forced_is_told() throws IOException {
+  void a_write_ahead_file_that_lost_flushed_data_is_reported() throws IOException {
     ManualExecutor background = new ManualExecutor();
     Path folder = directory.resolve("ahead");
     WriteAhead ahead = new WriteAhead(folder.resolve("writer"), 1 << 20, background);
@@ -333,7 +333,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void folders_whose_id_is_lost_are_told_and_others_are_ignored() throws IOException {
+  void folders_with_a_lost_id_are_reported_and_other_folders_are_ignored() throws IOException {
     String longId = "x".repeat(300);
     fixture.commit(longId, 1, "one");
     Path folder = directory.resolve("journal").resolve(FolderNames.encode(longId));
@@ -347,7 +347,8 @@ class OfflineStorageTest {
   }
 
   @Test
-  void what_is_no_storage_directory_or_a_newer_one_is_refused() throws IOException {
+  void a_directory_that_is_not_a_storage_directory_or_has_a_newer_format_is_rejected()
+      throws IOException {
     assertThrows(StorageException.class, () -> OfflineStorage.open(parent.resolve("none")));
     Path meta = directory.resolve("meta.properties");
     Files.writeString(meta, Files.readString(meta).replace("format.version=1", "format.version=9"));
@@ -390,7 +391,7 @@ class OfflineStorageTest {
   }
 
   @Test
-  void entries_that_are_written_behind_the_reader_are_no_damage() throws Exception {
+  void entries_written_during_the_check_are_not_reported_as_damage() throws Exception {
     AtomicLong written = new AtomicLong(1);
     fixture.commit("a", 1, "first");
     LogCheck found =

@@ -111,7 +111,8 @@ class ScrubTest {
   }
 
   @Test
-  void what_a_later_release_has_written_is_not_damaged_and_the_rest_is_read() throws IOException {
+  void files_of_a_later_release_are_not_reported_as_damaged_and_the_rest_is_scrubbed()
+      throws IOException {
     FileVersionTest.makeNewer(fixture.segments("closed").get(1), 60, 60);
     FileVersionTest.makeNewer(fixture.logs().folder("open").resolve(LogMarks.FILE), 36, 36);
     Path snapshot = snapshots.file("closed", new SnapshotFiles.Key(20, 1));
@@ -124,8 +125,7 @@ class ScrubTest {
   }
 
   @Test
-  void damage_of_a_log_that_is_set_aside_meanwhile_is_not_reported_of_the_next_one()
-      throws IOException {
+  void damage_in_a_log_that_was_set_aside_is_not_reported_for_its_replacement() throws IOException {
     fixture.commit("large", 1, "y".repeat(2 << 20));
     fixture.commit("large", 2, BIG);
     assertEquals(1, fixture.read("large", 2).size());

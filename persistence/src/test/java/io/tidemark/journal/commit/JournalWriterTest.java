@@ -127,7 +127,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_second_writer_is_refused_and_the_first_goes_on() throws Exception {
+  void a_second_writer_is_rejected_and_the_first_continues() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     CompletableFuture<Object> first = write(writer, "a", 1);
@@ -141,7 +141,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void what_is_submitted_after_a_write_sees_it_done() throws Exception {
+  void a_task_submitted_after_a_write_runs_after_that_write() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     write(writer, "a", 1);
@@ -182,7 +182,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_full_queue_holds_writes_and_lets_them_in_when_there_is_room() throws Exception {
+  void a_full_queue_holds_writes_back_until_it_has_room() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     List<CompletableFuture<Object>> writes = new ArrayList<>();
@@ -198,7 +198,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void what_is_held_is_bounded_too() throws Exception {
+  void the_number_of_held_back_writes_is_bounded() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     for (int i = 1; i <= 4; i++) {
@@ -231,7 +231,7 @@ class JournalWriterTest {
   }
 
   @Test
-  void a_closed_lane_has_done_what_it_accepted_and_refuses_more() throws Exception {
+  void a_closed_lane_completes_accepted_writes_and_rejects_new_ones() throws Exception {
     JournalWriter writer = writer(FlushPolicy.EACH_COMMIT, TWO_ENTRIES);
     CountDownLatch release = hang(writer);
     List<CompletableFuture<Object>> writes = new ArrayList<>();

@@ -117,7 +117,7 @@ class ManyActiveIdsTest {
   }
 
   @Test
-  void a_log_that_cannot_be_forced_is_no_concern_of_the_others() throws IOException {
+  void a_flush_failure_of_one_log_does_not_affect_other_logs() throws IOException {
     for (int id = 0; id < IDS; id++) {
       commitGroup(List.of(id));
     }

@@ -41,7 +41,7 @@ class QuickWritesTest {
   }
 
   @Test
-  void space_is_zeroed_behind_small_ones_only() throws IOException {
+  void space_is_zero_filled_only_after_small_writes() throws IOException {
     assertTrue(emptyBehind("small", 10_000) > 100_000);
     assertEquals(0, emptyBehind("medium", 40_000));
   }

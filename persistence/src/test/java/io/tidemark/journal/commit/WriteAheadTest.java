@@ -95,7 +95,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void a_group_is_on_disk_with_one_force_and_comes_home_after_a_power_loss() throws IOException {
+  void a_group_commit_needs_one_flush_and_is_replayed_after_a_power_loss() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     loseSegmentContents();
@@ -119,7 +119,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void an_unfinished_record_and_what_follows_was_never_acknowledged() throws IOException {
+  void a_torn_record_and_all_later_records_count_as_unacknowledged() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
     Path file = aheadFiles().get(0);
@@ -136,7 +136,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void the_files_take_turns_for_ever() throws IOException {
+  void two_write_ahead_files_alternate_without_growing() throws IOException {
     List<String> expected = new ArrayList<>();
     String payload = "x".repeat(3_000);
     for (int i = 1; i <= 2_000; i++) {
@@ -165,8 +165,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void a_log_that_begins_anew_does_not_miss_what_the_old_one_had_written_ahead()
-      throws IOException {
+  void a_reset_log_does_not_need_the_write_ahead_entries_of_the_old_log() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     fixture
@@ -202,7 +201,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void damage_in_a_file_means_nothing_to_a_log_whose_segment_has_everything() throws IOException {
+  void write_ahead_damage_does_not_affect_a_log_whose_segment_is_complete() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
     flip(aheadFiles().get(0), "ax1");
@@ -213,7 +212,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void it_is_told_when_nobody_knows_whose_records_a_file_has_lost() throws IOException {
+  void lost_write_ahead_records_of_an_unknown_log_are_reported() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
     flip(aheadFiles().get(0), "ax1");
@@ -226,7 +225,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void a_log_that_fails_gets_back_what_its_segment_has_lost() throws IOException {
+  void a_failed_log_recovers_lost_segment_data_from_the_write_ahead_file() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     JournalWriter.Task wrong = task("a", 2, "a2");
     Path segment = fixture.segments("a").get(0);
@@ -246,7 +245,7 @@ class WriteAheadTest {
   }
 
   @Test
-  void what_cannot_be_brought_home_is_missed_by_its_log_alone() throws IOException {
+  void a_failed_replay_affects_only_its_own_log() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
     Path segment = fixture.segments("a").get(0);
     Files.delete(segment);

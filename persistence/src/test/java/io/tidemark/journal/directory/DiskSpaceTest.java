@@ -56,8 +56,7 @@ class DiskSpaceTest {
   }
 
   @Test
-  void the_reserve_is_given_free_on_a_full_disk_and_kept_again_when_there_is_room()
-      throws IOException {
+  void the_reserve_is_released_on_a_full_disk_and_restored_when_space_is_free() throws IOException {
     assertEquals(RESERVED, Files.size(reserve));
 
     disk.free(0);
@@ -74,7 +73,7 @@ class DiskSpaceTest {
   }
 
   @Test
-  void a_start_on_a_full_disk_gets_the_reserve() throws IOException {
+  void a_start_on_a_full_disk_releases_the_reserve() throws IOException {
     disk.free(100);
 
     DiskSpace.makeRoom(directory);

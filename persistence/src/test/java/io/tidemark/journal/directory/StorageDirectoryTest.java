@@ -56,7 +56,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_log_whose_folder_was_removed_is_missed_until_that_is_accepted() throws IOException {
+  void a_log_whose_folder_was_removed_is_reported_missing_until_the_loss_is_accepted()
+      throws IOException {
     Path journal = path().resolve("journal");
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       assertEquals(List.of(), directory.missingLogs());
@@ -84,7 +85,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_start_writes_no_manifest_that_is_complete() throws IOException {
+  void a_start_does_not_rewrite_a_complete_manifest() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     FolderNames.create(path().resolve("journal/a"), "a");
     StorageDirectory.open(path(), NONE).close();
@@ -97,8 +98,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_manifest_that_the_machine_s_end_cut_short_misses_nothing_that_is_there()
-      throws IOException {
+  void a_torn_manifest_does_not_report_existing_logs_as_missing() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path journal = path().resolve("journal");
     FolderNames.create(journal.resolve("first"), "first");
@@ -213,7 +213,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void the_end_of_the_last_use_is_told() throws IOException {
+  void a_start_detects_how_the_previous_run_ended() throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").markCleanAndClose();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(Start.CLEAN_SHUTDOWN, directory.start());
@@ -231,7 +231,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void without_a_boot_id_only_a_marker_is_trusted() throws IOException {
+  void without_a_boot_id_only_the_clean_shutdown_marker_is_trusted() throws IOException {
     StorageDirectory.open(path(), NONE, "").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "")) {
       assertEquals(Start.UNCLEAN, directory.start());
@@ -239,7 +239,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void an_unclean_start_is_told_until_it_is_accepted() throws IOException {
+  void an_unclean_start_is_reported_until_it_is_accepted() throws IOException {
     StorageDirectory first = StorageDirectory.open(path(), NONE, "boot-1");
     first.acknowledgesUnflushed("os");
     first.close();
@@ -259,7 +259,8 @@ class StorageDirectoryTest {
 
   /** Today's settings say nothing of how the records were written. */
   @Test
-  void a_power_loss_takes_nothing_from_journals_that_flush_first() throws IOException {
+  void journals_that_flush_before_acknowledging_are_complete_after_a_power_loss()
+      throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").close();
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-2")) {
       assertEquals(Start.UNCLEAN, directory.start());
@@ -268,7 +269,7 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_damaged_lock_file_is_taken_for_a_loss() throws IOException {
+  void a_damaged_lock_file_counts_as_possible_data_loss() throws IOException {
     StorageDirectory.open(path(), NONE, "boot-1").close();
     LogFixture.damage(path().resolve("lock"), 7);
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot-1")) {
@@ -277,7 +278,8 @@ class StorageDirectoryTest {
   }
 
   @Test
-  void a_log_whose_flush_has_failed_is_missed_until_that_is_accepted() throws IOException {
+  void a_log_whose_flush_failed_is_reported_missing_until_the_loss_is_accepted()
+      throws IOException {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE, "boot")) {
       Path folder = Files.createDirectories(directory.journal().resolve("a"));
       Manifest.add(folder);

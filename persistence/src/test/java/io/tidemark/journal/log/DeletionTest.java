@@ -48,7 +48,7 @@ class DeletionTest {
   }
 
   @Test
-  void the_highest_sequence_number_survives_a_death_at_any_step_of_deleting_all()
+  void the_highest_sequence_number_survives_a_crash_at_any_step_of_a_full_deletion()
       throws IOException {
     boolean finished = false;
     int changes = 0;
@@ -99,7 +99,7 @@ class DeletionTest {
   }
 
   @Test
-  void what_a_death_has_left_of_deleted_segments_goes_at_the_next_start() throws IOException {
+  void deleted_segments_left_by_a_crash_are_removed_at_the_next_start() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     LogFixture fixture = new LogFixture(disk.path("/journal"));
     fill(fixture);
@@ -182,7 +182,7 @@ class DeletionTest {
 
   /** While the next entry is written the last segment, which is empty, must not go. */
   @Test
-  void a_segment_is_not_deleted_in_place_of_an_empty_one_that_began_at_the_same_entry()
+  void deleting_an_empty_segment_spares_a_new_segment_with_the_same_first_entry()
       throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     LogFixture fixture = new LogFixture(disk.path("/journal"));
@@ -217,7 +217,7 @@ class DeletionTest {
   }
 
   @Test
-  void disk_space_comes_back() throws IOException {
+  void deleting_entries_frees_disk_space() throws IOException {
     LogFixture fixture = new LogFixture(directory);
     fill(fixture);
     long full = bytes();
@@ -241,7 +241,7 @@ class DeletionTest {
   }
 
   @Test
-  void a_log_whose_folder_is_removed_while_it_is_open_does_not_begin_anew() throws IOException {
+  void an_open_log_whose_folder_is_removed_does_not_restart_empty() throws IOException {
     LogFixture fixture = new LogFixture(directory);
     fill(fixture);
     try (Stream<Path> files = Files.list(directory.resolve("a"))) {

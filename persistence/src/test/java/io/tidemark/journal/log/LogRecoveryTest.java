@@ -31,7 +31,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_torn_end_is_cut_and_counted() throws IOException {
+  void a_torn_tail_is_truncated_and_counted() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     Path segment = onlySegment();
@@ -46,7 +46,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void an_unwritten_end_is_no_cut() throws IOException {
+  void an_unwritten_tail_is_not_counted_as_truncated() throws IOException {
     fixture.commit("a", 1, "one");
 
     fixture.restart();
@@ -56,7 +56,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void what_lay_behind_a_cut_never_comes_back() throws IOException {
+  void entries_after_a_truncation_point_never_reappear() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     fixture.write("a", 3, "old");
@@ -159,7 +159,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void an_orderly_closed_log_that_was_cut_short_has_no_torn_end() throws IOException {
+  void a_cleanly_closed_log_with_a_missing_tail_is_reported_as_damaged() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.commit("a", 2, "two");
     fixture.logs().close();
@@ -173,7 +173,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void only_what_comes_behind_the_last_checkpoint_is_scanned() throws IOException {
+  void recovery_scans_only_entries_after_the_last_checkpoint() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.commit("a", 2, "two");
     fixture.log("a").checkpoints().checkpoint();
@@ -189,7 +189,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_damaged_index_file_is_made_anew() throws IOException {
+  void a_damaged_index_file_is_rebuilt() throws IOException {
     for (int i = 1; i <= 40; i++) {
       fixture.commit("a", i, BIG);
     }
@@ -205,7 +205,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_segment_behind_an_unforced_one_is_cut_with_it() throws IOException {
+  void truncating_an_unflushed_segment_also_removes_later_segments() throws IOException {
     fixture.commit("a", 1, "one");
     for (int i = 2; i <= 8; i++) {
       fixture.write("a", i, BIG);
@@ -241,7 +241,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void a_segment_that_was_cut_to_nothing_gives_way_to_a_larger_one() throws IOException {
+  void a_segment_truncated_to_empty_is_replaced_by_a_larger_one() throws IOException {
     fixture.write("a", 1, "lost");
     Path segment = onlySegment();
     LogFixture.damage(segment, LogFixture.entryPositions(segment).get(0) + 60);
@@ -256,8 +256,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void an_empty_segment_that_goes_for_a_larger_one_takes_nothing_with_it_when_the_process_dies()
-      throws IOException {
+  void a_crash_while_replacing_an_empty_segment_loses_no_entries() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, BIG.repeat(10));
     Path second = fixture.segments("a").get(1);

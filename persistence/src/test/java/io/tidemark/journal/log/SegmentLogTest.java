@@ -40,7 +40,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void readers_do_not_see_what_is_not_acknowledged() throws IOException {
+  void readers_do_not_see_unacknowledged_entries() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
 
@@ -49,7 +49,7 @@ class SegmentLogTest {
 
   /** Otherwise a power loss that takes the folder makes a log of it that was lost. */
   @Test
-  void a_new_log_counts_as_known_when_its_folder_is_on_disk() throws IOException {
+  void a_new_log_enters_the_manifest_when_its_folder_is_flushed() throws IOException {
     fixture.write("a", 1, "one");
     assertFalse(Files.exists(directory.resolve(Manifest.FILE)));
 
@@ -147,7 +147,7 @@ class SegmentLogTest {
   }
 
   @Test
-  void a_deletion_of_more_than_there_is_deletes_what_there_is() throws IOException {
+  void a_deletion_beyond_the_log_end_deletes_all_entries() throws IOException {
     LogFixture.delete(fixture.log("a"), 5);
     assertEquals(0, fixture.log("a").recover());
 

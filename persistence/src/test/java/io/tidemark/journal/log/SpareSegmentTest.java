@@ -93,7 +93,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void one_is_made_once_the_segment_of_a_large_log_is_half_full() throws IOException {
+  void a_spare_is_created_when_the_segment_of_a_large_log_is_half_full() throws IOException {
     writeUntilSegments(2);
     background.runAll();
     assertFalse(DurableFiles.exists(spare), "made for a small log, or too early");
@@ -130,7 +130,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void one_that_is_not_ready_is_not_waited_for() throws IOException {
+  void the_writer_does_not_wait_for_an_unfinished_spare() throws IOException {
     halfFill();
     writeUntilSegments(3);
     assertAllThere();
@@ -144,7 +144,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void one_that_is_left_over_is_removed_when_the_log_is_opened() throws IOException {
+  void a_leftover_spare_is_removed_when_the_log_is_opened() throws IOException {
     halfFill();
     background.runAll();
     assertTrue(DurableFiles.exists(spare));
@@ -161,7 +161,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void an_emptied_log_has_none() throws IOException {
+  void an_emptied_log_has_no_spare() throws IOException {
     halfFill();
     background.runAll();
 
@@ -172,7 +172,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void one_that_is_made_while_the_log_is_emptied_is_removed() throws IOException {
+  void a_spare_created_while_the_log_is_emptied_is_removed() throws IOException {
     halfFill();
     LogFixture.delete(logs.log(ID), written);
 
@@ -184,7 +184,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void the_log_goes_on_where_none_can_be_made() throws IOException {
+  void the_log_continues_when_no_spare_can_be_created() throws IOException {
     disk.faults(
         (op, path) -> {
           if (path.equals(spare) && op != Op.LOOK && op != Op.DELETE) {
@@ -202,7 +202,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_directory_in_its_place_is_none() throws IOException {
+  void a_directory_at_the_spare_path_is_not_used_as_a_spare() throws IOException {
     halfFill();
     Files.createDirectory(spare);
     background.runAll();
@@ -214,7 +214,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void one_that_is_full_of_another_s_bytes_is_emptied_first() throws IOException {
+  void a_spare_that_contains_foreign_bytes_is_emptied_first() throws IOException {
     halfFill();
     DurableFiles.replace(spare, LogFixture.encoded(ID, 1, "old".repeat(THIRD)).bytes());
 
@@ -224,7 +224,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void the_log_goes_on_while_the_storage_is_being_closed() throws IOException {
+  void the_log_continues_while_the_storage_is_closing() throws IOException {
     open(
         task -> {
           throw new RejectedExecutionException();
@@ -235,8 +235,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void one_that_its_maker_removes_while_a_failed_log_is_opened_again_hinders_nobody()
-      throws IOException {
+  void a_spare_removed_concurrently_does_not_prevent_reopening_a_failed_log() throws IOException {
     halfFill();
     background.runAll();
     Path leftOver = folder.resolve("0.seg.next");
@@ -254,7 +253,7 @@ class SpareSegmentTest {
   }
 
   @Test
-  void a_log_that_has_failed_goes_on_with_another_one() throws IOException {
+  void a_failed_log_continues_with_a_new_spare() throws IOException {
     halfFill();
     SegmentLog log = logs.log(ID);
     disk.faults(

@@ -92,8 +92,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void a_deleted_snapshot_that_could_not_be_forced_away_is_so_by_the_next_attempt()
-      throws IOException {
+  void a_snapshot_deletion_whose_flush_failed_is_flushed_by_the_next_attempt() throws IOException {
     Key key = new Key(1, 1);
     snapshots().save("a", key, STATE, () -> {});
     fail(disk.path("/data/snapshots/a"), Op.FORCE_DIRECTORY);
@@ -107,7 +106,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void segments_do_not_go_before_the_marks_that_say_so_are_on_disk() throws IOException {
+  void segments_are_deleted_only_after_their_deletion_marks_are_flushed() throws IOException {
     for (long seed = 0; seed < 50; seed++) {
       disk = new SimulatedDisk();
       LogFixture fixture = new LogFixture(disk.path("/journal"));
@@ -127,8 +126,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void what_follows_a_segment_that_took_another_s_place_unforced_is_written_to_it()
-      throws IOException {
+  void later_writes_go_to_a_replacement_segment_whose_directory_flush_failed() throws IOException {
     Path folder = disk.path("/journal/a");
     LogFixture fixture = new LogFixture(folder.getParent());
     fixture.commit("a", 1, "one");
@@ -155,7 +153,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void write_ahead_files_do_not_go_before_the_marks_of_what_they_could_not_bring_home()
+  void write_ahead_files_are_deleted_only_after_the_marks_of_failed_replays_are_flushed()
       throws IOException {
     Path journal = disk.path("/journal");
     Path ahead = disk.path("/ahead");
@@ -188,8 +186,7 @@ class UnforcedNamesTest {
   }
 
   @Test
-  void a_storage_directory_that_was_found_is_forced_where_its_parent_may_be_read()
-      throws IOException {
+  void an_existing_storage_directory_is_flushed_if_its_parent_is_readable() throws IOException {
     Path root = disk.path("/");
     Files.createDirectory(disk.path("/data"));
     Files.createDirectory(disk.path("/data/journal"));

@@ -31,7 +31,7 @@ class EntryEncoderTest {
   }
 
   @Test
-  void a_write_about_as_large_as_expected_stays_where_it_is() {
+  void a_write_of_about_the_expected_size_is_not_copied() {
     ByteBuffer free = buffers.take(LARGE);
     buffers.giveBack(free);
 

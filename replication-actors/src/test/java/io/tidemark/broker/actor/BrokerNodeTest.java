@@ -162,7 +162,7 @@ class BrokerNodeTest {
   }
 
   @Test
-  void a_topic_is_told_from_metadata_that_knows_this_incarnation_not_from_what_the_disk_held() {
+  void topics_are_described_only_from_metadata_that_contains_this_incarnation() {
     List<MetadataRecord> before =
         List.of(
             registration(new UUID(0, 8)),
@@ -185,7 +185,7 @@ class BrokerNodeTest {
   }
 
   @Test
-  void a_replica_whose_log_failed_is_described_with_the_reason_and_not_started_to_be_found() {
+  void a_failed_replica_is_described_with_its_error_and_a_lookup_does_not_start_it() {
     broker.tell(new ReplicaFailed(PARTITION, 1, "a bit flipped", true));
     TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
     TestProbe<ReplicaMessage.Located> located = kit.createTestProbe();

@@ -13,7 +13,7 @@ class ClockCheckTest {
   private final ClockCheck check = new ClockCheck();
 
   @Test
-  void a_clock_that_is_ahead_is_reported_once_with_what_it_does() {
+  void a_clock_that_is_ahead_is_reported_once_with_its_consequences() {
     String report = check.compare(NOW, NOW + HOUR).orElseThrow();
 
     assertTrue(report.contains("3600 s ahead of the controller's"), report);
@@ -30,7 +30,7 @@ class ClockCheckTest {
   }
 
   @Test
-  void the_time_of_an_answer_and_an_older_controller_s_silence_are_no_difference() {
+  void response_latency_and_a_missing_controller_time_do_not_count_as_clock_skew() {
     assertEquals(Optional.empty(), check.compare(NOW, NOW + 2_000));
     assertEquals(Optional.empty(), check.compare(0, NOW));
   }

@@ -34,7 +34,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void an_array_always_has_the_room_that_was_asked_for() {
+  void an_array_always_has_the_requested_capacity() {
     for (int bytes = 1; bytes < 3 * BufferPool.MAX_FREE_BYTES; bytes = bytes * 3 / 2 + 1) {
       pool.give(new byte[bytes]);
       byte[] array = pool.take(bytes);
@@ -44,7 +44,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void what_is_small_and_what_would_be_too_much_is_left_to_the_collector() {
+  void small_arrays_and_arrays_beyond_the_pool_limit_are_not_pooled() {
     byte[] small = pool.take(BufferPool.MIN_BYTES - 1);
     pool.give(small);
     assertNotSame(small, pool.take(BufferPool.MIN_BYTES - 1));
@@ -59,7 +59,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void what_a_batch_has_outgrown_comes_back_at_once() {
+  void an_array_that_a_batch_outgrew_returns_to_the_pool_at_once() {
     byte[] first = pool.take(BufferPool.MIN_BYTES);
     pool.give(first);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, pool, first.length);
@@ -76,7 +76,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void a_batch_is_gathered_where_an_acknowledged_one_was_but_not_where_another_attempt_reads() {
+  void the_array_of_an_acknowledged_batch_is_reused_unless_the_batch_was_retried() {
     ProducerFixture producer = ProducerFixture.ready(ProducerFixture.lingering(0));
     List<byte[]> arrays = new ArrayList<>();
     for (int i = 0; i < 4; i++) {

@@ -60,7 +60,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void records_that_could_not_leave_anyway_gather_to_four_times_the_batch_size() {
+  void records_that_cannot_be_sent_yet_accumulate_to_four_times_the_batch_size() {
     ProducerFixture busy = ProducerFixture.ready(ProducerFixture.lingering(0));
     for (int i = 0; i < 40; i++) {
       busy.send("x".repeat(21_000));
@@ -76,7 +76,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void the_first_batch_of_an_identity_travels_alone() {
+  void the_first_batch_of_a_producer_id_is_sent_alone() {
     ProducerFixture fresh = new ProducerFixture(SETTINGS);
     fresh.leader(1, 1);
     fresh.send("first");
@@ -94,7 +94,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_retry_sends_all_again_in_their_order() {
+  void a_retry_resends_all_batches_in_order() {
     producer.sendEach(3);
     List<SendBatch> first = producer.sent();
 
@@ -118,7 +118,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void out_of_order_of_the_first_batch_is_final_and_costs_the_identity() {
+  void an_out_of_order_error_for_the_first_batch_is_fatal_and_resets_the_producer_id() {
     producer.sendEach(2);
     List<SendBatch> first = producer.sent();
 
@@ -151,7 +151,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_new_leader_gets_what_is_in_flight_at_once() {
+  void batches_in_flight_are_resent_to_a_new_leader_at_once() {
     producer.sendEach(2);
     producer.refuse(producer.sent().get(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
@@ -163,7 +163,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void an_answer_that_does_not_come_makes_it_look_for_the_replica_and_send_again() {
+  void a_request_timeout_makes_the_producer_look_up_the_replica_and_resend() {
     producer.sendEach(1);
     producer.sent();
 
@@ -194,7 +194,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_topic_that_was_created_anew_is_followed_although_its_leader_epochs_begin_anew() {
+  void the_producer_follows_a_recreated_topic_although_its_leader_epochs_restart() {
     producer.leader(1, 9);
     producer.topicIsNew();
 
@@ -240,7 +240,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void it_tells_until_when_a_batch_lingers_that_waits_for_nothing_else() {
+  void the_producer_reports_the_linger_deadline_of_an_otherwise_ready_batch() {
     ProducerFixture longTimeout = ProducerFixture.ready(lingering(5));
     long start = longTimeout.now;
     assertEquals(Long.MAX_VALUE, longTimeout.core.lingersUntil());
@@ -271,7 +271,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_flush_does_not_wait_for_what_is_sent_after_it() {
+  void a_flush_does_not_wait_for_later_sends() {
     producer.send("before");
     List<SendBatch> sent = producer.sent();
     producer.effects.addAll(producer.core.flush(1_000, producer.now));
@@ -287,7 +287,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_flush_ends_when_what_it_waits_for_is_refused_as_soon_as_the_topic_is_known() {
+  void a_flush_completes_when_its_records_are_rejected_after_the_topic_lookup() {
     ProducerFixture early = new ProducerFixture(SETTINGS);
     early.send("x".repeat(5_000));
     early.effects.addAll(early.core.flush(9, 0));
@@ -299,7 +299,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_flush_before_the_topic_is_known_waits_for_what_was_sent_before_it_alone() {
+  void a_flush_before_the_topic_lookup_waits_only_for_earlier_sends() {
     ProducerFixture early = new ProducerFixture(SETTINGS);
     early.effects.addAll(early.core.flush(1, early.now));
     assertEquals(List.of(new Flushed(1)), early.take(Flushed.class));
@@ -330,7 +330,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void without_acks_what_the_leader_has_not_taken_makes_the_sender_wait() {
+  void without_acks_the_producer_waits_while_too_many_batches_are_unconfirmed() {
     ProducerFixture careless = ProducerFixture.ready(with(Acks.NONE));
     careless.sendEach(7);
     List<SendBatch> first = careless.sent();
@@ -358,7 +358,7 @@ class ProducerCoreTest {
   }
 
   @Test
-  void only_with_acks_all_batches_carry_sequences_that_a_loss_would_break() {
+  void batches_carry_sequence_numbers_only_with_acks_all() {
     for (Acks acks : List.of(Acks.NONE, Acks.LEADER)) {
       ProducerFixture careless = new ProducerFixture(with(acks));
       careless.leader(1, 1);

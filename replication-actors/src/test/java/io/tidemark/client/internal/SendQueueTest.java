@@ -35,7 +35,7 @@ class SendQueueTest {
   }
 
   @Test
-  void the_actor_is_told_once_of_all_that_comes_until_it_looks() {
+  void the_actor_is_notified_only_once_until_it_drains_the_queue() {
     assertTrue(queue.add(send(0, 1)));
     assertFalse(queue.add(send(0, 2)));
 
@@ -46,7 +46,7 @@ class SendQueueTest {
   }
 
   @Test
-  void the_actor_is_told_again_when_it_has_left_some() {
+  void the_actor_is_notified_again_when_entries_remain() {
     for (int i = 0; i < MANY; i++) {
       queue.add(send(0, i));
     }
@@ -60,7 +60,7 @@ class SendQueueTest {
   }
 
   @Test
-  void what_the_actor_has_left_comes_before_what_came_since() {
+  void remaining_entries_are_taken_before_newer_ones() {
     for (int i = 0; i < MANY; i++) {
       queue.add(send(0, i));
     }
@@ -78,7 +78,7 @@ class SendQueueTest {
   }
 
   @Test
-  void what_the_actor_has_left_when_it_ends_is_refused_too() {
+  void entries_remaining_when_the_actor_stops_are_rejected_too() {
     for (int i = 0; i < MANY; i++) {
       queue.add(send(0, i));
     }
@@ -95,7 +95,7 @@ class SendQueueTest {
   }
 
   @Test
-  void a_flush_is_given_back_by_an_actor_that_ended_before_or_ends_before_it_is_taken() {
+  void a_flush_is_returned_if_the_actor_stops_before_taking_it() {
     Flush before = new Flush(new CompletableFuture<>());
     Flush after = new Flush(new CompletableFuture<>());
     queue.add(before);
@@ -107,7 +107,7 @@ class SendQueueTest {
   }
 
   @Test
-  void a_flush_is_taken_behind_what_was_sent_before_it() {
+  void a_flush_is_taken_after_all_earlier_sends() {
     QueueItem first = send(0, 1);
     Flush flush = new Flush(new CompletableFuture<>());
     QueueItem second = send(0, 2);
@@ -119,7 +119,7 @@ class SendQueueTest {
   }
 
   @Test
-  void what_comes_after_the_end_is_refused() {
+  void sends_after_the_actor_stopped_are_rejected() {
     queue.add(send(0, 1));
 
     queue.end(taken::add);
@@ -130,7 +130,7 @@ class SendQueueTest {
   }
 
   @Test
-  void what_many_threads_send_is_taken_once_and_in_each_one_s_order() throws Exception {
+  void sends_from_many_threads_are_taken_once_and_in_order_per_thread() throws Exception {
     int senders = 4;
     Semaphore reported = new Semaphore(0);
     List<Thread> threads = new ArrayList<>();

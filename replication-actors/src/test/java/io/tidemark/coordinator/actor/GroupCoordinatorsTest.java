@@ -251,7 +251,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
-  void a_member_joins_where_the_partition_is_led_and_is_sent_away_elsewhere() {
+  void a_member_joins_at_the_partition_leader_and_is_rejected_by_other_brokers() {
     assertEquals(ErrorCode.NOT_COORDINATOR, ask(join("a")).error());
 
     leads(SELF, 1);
@@ -262,7 +262,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
-  void what_too_few_replicas_are_in_sync_for_is_written_when_they_are() {
+  void a_write_rejected_for_too_few_in_sync_replicas_is_retried() {
     replica.fails(ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     leads(SELF, 1);
     joined("a");
@@ -275,7 +275,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
-  void when_it_is_not_known_what_became_of_a_write_the_log_tells() {
+  void the_coordinator_reloads_its_log_after_a_write_with_an_unknown_outcome() {
     leads(SELF, 1);
     joined("a");
     replica.fails(ErrorCode.REQUEST_TIMED_OUT);
@@ -286,7 +286,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
-  void a_new_epoch_on_the_same_broker_reads_what_the_old_one_wrote() {
+  void a_new_epoch_on_the_same_broker_reads_the_records_of_the_old_epoch() {
     leads(SELF, 1);
     Assigned joined = joined("a");
     List<CommittedOffset> offsets = List.of(new CommittedOffset(ORDERS_0, 42, 1));
@@ -302,7 +302,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
-  void coordinators_that_failed_begin_anew_by_themselves() {
+  void failed_coordinators_restart_automatically() {
     failures.set(2);
 
     leads(SELF, 1);
@@ -312,7 +312,7 @@ class GroupCoordinatorsTest {
   }
 
   @Test
-  void a_log_that_cannot_be_read_stops_the_groups_of_its_partition_alone_and_not_for_ever() {
+  void an_unreadable_log_stops_only_the_groups_of_its_partition_and_only_temporarily() {
     RecordBatchBuilder garbage = new RecordBatchBuilder(Compression.NONE, 100);
     garbage.append(0, null, ByteBuffer.wrap(new byte[] {99}), List.of());
     replica.holds(garbage.build(0, -1));

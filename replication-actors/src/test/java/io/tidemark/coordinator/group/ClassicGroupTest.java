@@ -87,7 +87,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void a_stable_group_goes_on_at_the_next_coordinator() {
+  void a_stable_group_continues_at_the_next_coordinator() {
     stabilize();
     coordinator.failOver(2);
     coordinator.pass(SESSION_MS - 1);

@@ -31,7 +31,7 @@ class GroupCoordinatorTest {
   private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
 
   @Test
-  void the_first_member_gets_everything_once_its_generation_is_committed() {
+  void the_first_member_gets_all_partitions_once_its_generation_is_committed() {
     coordinator.hold();
     long token =
         coordinator.send(
@@ -47,7 +47,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void what_moves_is_given_only_when_its_old_owner_has_given_it_up() {
+  void a_partition_is_reassigned_only_after_its_old_owner_has_released_it() {
     coordinator.join("a");
     Assigned joined = (Assigned) coordinator.join("b");
     assertEquals(Set.of(), numbers(joined), "nothing is free");
@@ -66,7 +66,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_member_that_is_silent_loses_everything_and_is_told_so() {
+  void a_silent_member_loses_its_partitions_and_gets_an_error() {
     coordinator.join("a");
     coordinator.join("b");
     coordinator.pass(9_000);
@@ -82,7 +82,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_member_that_leaves_makes_way_at_once() {
+  void a_leaving_member_releases_its_partitions_at_once() {
     coordinator.join("a");
     coordinator.join("b");
 
@@ -93,7 +93,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void commits_of_an_older_generation_and_of_what_is_not_held_are_fenced() {
+  void commits_of_an_older_generation_or_for_unowned_partitions_are_fenced() {
     coordinator.join("a");
     coordinator.join("b");
 
@@ -108,7 +108,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_heartbeat_that_was_overtaken_gives_nothing_up() {
+  void a_reordered_heartbeat_releases_no_partition() {
     coordinator.join("a");
     Assigned first = coordinator.last.get("a");
     coordinator.topic(6);
@@ -121,7 +121,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_member_that_the_group_took_for_dead_does_not_come_back_by_an_old_request_to_join() {
+  void an_expired_member_cannot_rejoin_with_an_old_join_request() {
     coordinator.join("a");
     Assigned old = coordinator.last.get("a");
     coordinator.join("b");
@@ -161,7 +161,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void a_new_coordinator_knows_members_what_they_hold_and_offsets() {
+  void a_new_coordinator_restores_members_assignments_and_offsets() {
     coordinator.join("a");
     coordinator.commit("a", 1, 2, 30);
     Assigned before = coordinator.last.get("a");
@@ -199,7 +199,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void who_waits_for_a_coordinator_that_stops_is_sent_elsewhere() {
+  void pending_requests_are_redirected_when_the_coordinator_stops() {
     coordinator.hold();
     long token = coordinator.send(new Leave(GROUP, "nobody"));
     long waiting =
@@ -214,7 +214,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void the_state_is_written_anew_before_the_older_log_goes() {
+  void the_state_is_rewritten_before_the_older_log_is_deleted() {
     CoordinatorFixture small =
         new CoordinatorFixture()
             .with(
@@ -347,7 +347,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void offsets_stay_while_there_are_members_and_while_somebody_commits() {
+  void offsets_do_not_expire_while_the_group_has_members_or_receives_commits() {
     coordinator.commit("", 0, 1, 5);
     coordinator.pass(RETENTION_MS / 2);
     coordinator.commit("", 0, 1, 6);
@@ -365,7 +365,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void what_comes_after_the_end_of_a_group_is_of_another_one() {
+  void a_group_recreated_after_expiry_inherits_no_old_state() {
     coordinator.join("a");
     coordinator.commit("a", 1, 2, 30);
     coordinator.ask(new Leave(GROUP, "a"));
@@ -381,7 +381,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void since_when_a_group_is_idle_is_written_anew_too() {
+  void a_log_rewrite_keeps_the_idle_time_of_a_group() {
     CoordinatorFixture small =
         new CoordinatorFixture()
             .with(
@@ -403,7 +403,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void requests_that_make_no_sense_are_refused_with_what_is_allowed() {
+  void invalid_requests_are_rejected_with_the_allowed_values() {
     assertEquals(ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("")).error());
     assertEquals(
         ErrorCode.INVALID_REQUEST,

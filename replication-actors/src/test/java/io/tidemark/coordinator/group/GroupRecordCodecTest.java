@@ -34,7 +34,7 @@ class GroupRecordCodecTest {
           new GroupRecord.GroupExpired(7, "billing"));
 
   @Test
-  void a_record_comes_back_as_it_was_and_is_no_larger_than_estimated() {
+  void a_record_survives_a_round_trip_and_is_no_larger_than_estimated() {
     for (GroupRecord record : RECORDS) {
       byte[] bytes = GroupRecordCodec.encode(record);
       assertEquals(record, GroupRecordCodec.decode(bytes));
@@ -67,7 +67,7 @@ class GroupRecordCodecTest {
   }
 
   @Test
-  void what_is_no_record_is_refused_with_a_reason() {
+  void bytes_that_are_not_a_record_are_rejected_with_a_reason() {
     assertTrue(message(new byte[0]).contains("empty"));
     assertTrue(message(new byte[] {9, 1}).contains("version 9"));
     assertTrue(message(new byte[] {1, 1}).contains("not a group record"));

@@ -33,7 +33,7 @@ class GroupSimulationTest {
   }
 
   @Test
-  void groups_keep_their_invariants_and_come_to_rest() {
+  void groups_keep_their_invariants_and_stabilize() {
     Map<String, Long> coverage = new TreeMap<>();
     for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
       run(seed, Mutant.NONE, coverage);
@@ -73,7 +73,7 @@ class GroupSimulationTest {
   }
 
   @Test
-  void groups_keep_their_invariants_with_seeds_that_nobody_has_tried() {
+  void groups_keep_their_invariants_with_random_seeds() {
     long first = ThreadLocalRandom.current().nextLong(1L << 40);
     for (long seed = first; seed < first + RUNS; seed++) {
       run(seed, Mutant.NONE, new TreeMap<>());
@@ -82,7 +82,7 @@ class GroupSimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void a_mistake_is_found(Mutant mutant) {
+  void the_simulation_detects_an_injected_bug(Mutant mutant) {
     boolean found = false;
     for (long seed = 1; seed <= RUNS_OF_MUTANTS && !found; seed++) {
       try {

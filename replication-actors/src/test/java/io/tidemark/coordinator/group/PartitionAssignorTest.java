@@ -46,7 +46,7 @@ class PartitionAssignorTest {
   }
 
   @Test
-  void whatever_is_wanted_is_given_once_and_evenly_and_stays_where_it_is() {
+  void subscribed_partitions_are_assigned_once_evenly_and_stickily() {
     for (long seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       Map<String, TopicPartitions> topics = new HashMap<>();

@@ -17,7 +17,7 @@ class TailCacheTest {
   private final TailCache cache = new TailCache(new TailCache.Budget(1 << 20));
 
   @Test
-  void what_was_appended_is_read_from_any_offset_in_it() {
+  void appended_batches_are_readable_from_any_offset() {
     cache.append(RecordBatches.list(numbered(0, 0, 2)), 0);
     cache.append(RecordBatches.list(numbered(0, 2, 2)), 0);
 
@@ -26,7 +26,7 @@ class TailCacheTest {
   }
 
   @Test
-  void at_least_one_batch_is_given_and_no_more_than_fits() {
+  void a_read_returns_at_least_one_batch_and_respects_the_size_limit() {
     cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
 
@@ -34,7 +34,7 @@ class TailCacheTest {
   }
 
   @Test
-  void nothing_from_the_limit_on_is_given() {
+  void a_read_returns_no_records_at_or_above_the_limit_offset() {
     cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
 
@@ -42,14 +42,14 @@ class TailCacheTest {
   }
 
   @Test
-  void what_lies_before_it_is_for_the_disk_to_tell() {
+  void a_read_before_the_cached_range_is_a_cache_miss() {
     cache.append(RecordBatches.list(numbered(0, 5, 1)), 0);
 
     assertNull(cache.read(4, 6, 1 << 20));
   }
 
   @Test
-  void what_was_cut_is_gone_and_what_replaces_it_is_read() {
+  void truncated_batches_are_removed_and_their_replacements_are_read() {
     cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     cache.append(RecordBatches.list(stored(0, 1, "cut")), 0);
     cache.truncate(1);
@@ -59,7 +59,7 @@ class TailCacheTest {
   }
 
   @Test
-  void the_oldest_batches_go_when_the_node_holds_too_much() {
+  void the_oldest_batches_are_evicted_when_the_node_exceeds_its_cache_limit() {
     TailCache small = new TailCache(new TailCache.Budget(150));
     small.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     small.append(RecordBatches.list(numbered(0, 1, 1)), 0);
@@ -84,7 +84,7 @@ class TailCacheTest {
   }
 
   @Test
-  void what_is_old_goes_when_new_batches_come() {
+  void old_batches_are_evicted_when_new_batches_arrive() {
     long second = TimeUnit.SECONDS.toNanos(1);
     cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     cache.append(RecordBatches.list(numbered(0, 1, 1)), second);
@@ -97,7 +97,7 @@ class TailCacheTest {
   }
 
   @Test
-  void a_cut_that_leaves_only_old_batches_leaves_room_for_new_ones() {
+  void a_truncation_that_leaves_only_old_batches_leaves_room_for_new_ones() {
     long second = TimeUnit.SECONDS.toNanos(1);
     cache.append(RecordBatches.list(numbered(0, 0, 1)), 0);
     cache.append(RecordBatches.list(numbered(0, 1, 1)), 0);
@@ -110,7 +110,7 @@ class TailCacheTest {
   }
 
   @Test
-  void much_is_not_copied_for_the_sake_of_what_lies_elsewhere() {
+  void a_large_batch_is_not_copied_to_join_it_with_a_batch_in_another_buffer() {
     String much = "x".repeat(130 << 10);
     cache.append(RecordBatches.list(stored(0, 0, much)), 0);
     cache.append(RecordBatches.list(stored(0, 1, "elsewhere")), 0);
@@ -120,7 +120,7 @@ class TailCacheTest {
   }
 
   @Test
-  void what_was_appended_as_one_is_given_as_one_and_shares_its_memory() {
+  void batches_appended_together_are_returned_together_and_share_their_memory() {
     String much = "x".repeat(130 << 10);
     ByteBuffer first = stored(0, 0, much);
     ByteBuffer second = stored(0, 1, "behind it");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class NodeProcessesTest {
   @Test
-  void nodesStartFromTheArchiveOfTheirParentsClassesAndHaveTheirOwnOptionsOtherwise() {
+  void nodes_inherit_only_the_class_archive_options_of_their_parent() {
     assertEquals(
         List.of("-XX:SharedArchiveFile=classes.jsa", "-Xlog:cds=off"),
         NodeProcesses.ofClassArchive(

@@ -13,7 +13,7 @@ class ProgressTest {
   private long now;
 
   @Test
-  void away_from_a_terminal_there_are_plain_lines_now_and_then() {
+  void without_a_terminal_progress_is_printed_as_periodic_plain_lines() {
     Progress progress = progress(false);
 
     for (int i = 0; i < 1_000; i++) {
@@ -29,7 +29,7 @@ class ProgressTest {
   }
 
   @Test
-  void what_is_said_is_a_line_of_its_own_and_the_progress_goes_on_after_it() {
+  void a_message_gets_its_own_line_and_progress_continues_after_it() {
     Progress progress = progress(false);
 
     progress.show("sending", 1, 10);
@@ -40,7 +40,7 @@ class ProgressTest {
   }
 
   @Test
-  void on_a_terminal_a_bar_is_drawn_over_itself_and_closed_before_something_is_said() {
+  void on_a_terminal_the_bar_is_redrawn_in_place_and_closed_before_a_message() {
     Progress progress = progress(true);
 
     progress.show("sending", 5, 10);
@@ -58,7 +58,7 @@ class ProgressTest {
   }
 
   @Test
-  void away_from_a_terminal_what_does_not_change_is_said_three_times_a_minute() {
+  void without_a_terminal_unchanged_progress_is_printed_three_times_a_minute() {
     Progress progress = progress(false);
 
     for (int second = 0; second < 60; second++) {

@@ -79,7 +79,7 @@ class ReplicatedMapTest {
   }
 
   @Test
-  void a_read_sees_what_was_written_on_another_node_before_it() throws Exception {
+  void a_read_sees_earlier_writes_from_another_node() throws Exception {
     for (int i = 0; i < 50; i++) {
       ReplicatedMap writer = MAPS.get(i % 3 + 1);
       ReplicatedMap reader = MAPS.get((i + 1) % 3 + 1);
