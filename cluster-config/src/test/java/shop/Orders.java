@@ -13,7 +13,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.TopicFailure;
+import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.ErrorCode;
@@ -76,7 +76,7 @@ public final class Orders {
         tidemark.createTopic("orders", 1, 3, configs).toCompletableFuture().get();
         return;
       } catch (ExecutionException e) {
-        if (e.getCause() instanceof TopicFailure failure
+        if (e.getCause() instanceof TopicException failure
             && failure.error() == ErrorCode.TOPIC_ALREADY_EXISTS) {
           return;
         }

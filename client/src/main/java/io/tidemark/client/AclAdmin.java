@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Manages the rules that say what each client may do. {@link TidemarkAdmin#acls} returns it.
  * Brokers apply a change a moment after its call has completed. All calls fail with {@link
- * TopicFailure}.
+ * TopicException}.
  */
 public final class AclAdmin {
   private final TidemarkClient client;

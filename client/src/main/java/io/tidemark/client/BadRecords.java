@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import io.tidemark.common.Acks;
 import io.tidemark.record.Header;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ final class BadRecords {
     this.settings = settings;
   }
 
-  void skipped(SerializationFailure failure) {
+  void skipped(SerializationException failure) {
     log("Skipped a record", failure);
   }
 
@@ -40,7 +40,7 @@ final class BadRecords {
    * origin.
    */
   CompletionStage<RecordMetadata> send(
-      ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationFailure failure) {
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
     log("Sending a record to dead-letter topic " + settings.deadLetterTopic(), failure);
     if (deadLetters == null) {
       deadLetters =
@@ -68,7 +68,7 @@ final class BadRecords {
     return new Header(name, StandardCharsets.UTF_8.encode(value.toString()));
   }
 
-  private void log(String action, SerializationFailure failure) {
+  private void log(String action, SerializationException failure) {
     long now = System.nanoTime();
     if (now - loggedAt < LOG_NANOS) {
       unlogged++;

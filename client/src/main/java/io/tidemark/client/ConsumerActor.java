@@ -25,7 +25,7 @@ import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
@@ -223,7 +223,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .ifPresent(
             topic ->
                 failStream(
-                    new TopicFailure(
+                    new TopicException(
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC)));
     Behavior<Command> next = perform(member.timePassed(now()));
     return leavesAfterLastCommit ? leave() : next;
@@ -236,7 +236,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed topic = described.topic();
     if (topic.error() != ErrorCode.NONE) {
-      failStream(new TopicFailure(topic.error(), topic.topic(), TopicFailure.NOT_AUTHORIZED));
+      failStream(new TopicException(topic.error(), topic.topic(), TopicException.NOT_AUTHORIZED));
       return this;
     }
     search.described(topic.topic(), topic.topicId() != null, now());
@@ -283,8 +283,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
             && (ended.failure() instanceof AbruptStageTerminationException
                 // The shutdown closes producers, which fails the streams that use them.
-                || ended.failure() instanceof TransactionFailure
-                || ended.failure() instanceof ProducerFailure);
+                || ended.failure() instanceof TransactionException
+                || ended.failure() instanceof ProducerException);
     if (ended.failure() != null && !systemEnds) {
       getContext()
           .getLog()
@@ -293,7 +293,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               setup.subscription().text(),
               isGroupUsed ? " in group " + setup.settings().groupId() : "",
               ended.failure().toString(),
-              ended.failure() instanceof SerializationFailure
+              ended.failure() instanceof SerializationException
                   ? "To get past such records, set tidemark.consumer.bad-records"
                   : "It starts again only if it runs within Consumer.restartOnFailures");
     }
@@ -357,9 +357,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     } else if (effect instanceof MemberEffect.CommitFailed failed) {
       commits
           .remove(failed.token())
-          .completeExceptionally(new GroupFailure(failed.error(), groupId, failed.reason()));
+          .completeExceptionally(new GroupException(failed.error(), groupId, failed.reason()));
     } else if (effect instanceof MemberEffect.Refused refused) {
-      failStream(new GroupFailure(refused.error(), groupId, refused.reason()));
+      failStream(new GroupException(refused.error(), groupId, refused.reason()));
     } else if (effect instanceof MemberEffect.Left) {
       over = true;
     } else {
@@ -395,7 +395,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     PartitionFeed feed = new PartitionFeed(partition, topicId, start, setup, handle);
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
-          new GroupFailure(
+          new GroupException(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
               groupId,
               "the stream does not accept the partitions that are assigned to it; run every partition source"));
@@ -439,13 +439,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       completeStream();
     } else {
       failStream(
-          new GroupFailure(
+          new GroupException(
               ErrorCode.REQUEST_TIMED_OUT,
               groupId,
               "the consumer has failed; see its log for the reason"));
     }
-    GroupFailure ended =
-        new GroupFailure(
+    GroupException ended =
+        new GroupException(
             ErrorCode.REQUEST_TIMED_OUT,
             groupId,
             "the consumer ended before the offset was committed");

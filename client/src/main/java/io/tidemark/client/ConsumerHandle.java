@@ -36,7 +36,7 @@ record ConsumerHandle(
     CompletableFuture<Done> result = new CompletableFuture<>();
     if (ended.isDone()) {
       result.completeExceptionally(
-          new GroupFailure(
+          new GroupException(
               ErrorCode.REQUEST_TIMED_OUT,
               settings.groupId(),
               "the consumer has already ended; commit offsets before it ends"));

@@ -10,7 +10,7 @@ import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.Consumer.Control;
 import io.tidemark.client.internal.RequestRetrier;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -69,7 +69,7 @@ final class ConsumerRestarts {
 
   private static void warn(Throwable thrown) {
     Throwable failure = RequestRetrier.cause(thrown);
-    if (failure instanceof SerializationFailure bad) {
+    if (failure instanceof SerializationException bad) {
       LOG.warn(
           "Within restartOnFailures, a consumer has failed at a bad record of topic {}",
           bad.topic());

@@ -12,7 +12,7 @@ import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import io.tidemark.client.PartitionFeed.Fetched;
 import io.tidemark.client.internal.RequestRetrier;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 
 /**
@@ -96,7 +96,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         ConsumerRecord<K, V> record;
         try {
           record = fetched.records().peek(settings.keys(), settings.values());
-        } catch (SerializationFailure failure) {
+        } catch (SerializationException failure) {
           ConsumerRecord<ByteBuffer, ByteBuffer> bytes = fetched.records().next();
           releaseIfFinished();
           if (feed.isStopped()) {
@@ -136,7 +136,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
      * the write to the dead-letter topic.
      */
     private boolean isSkipped(
-        ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationFailure failure) {
+        ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
       switch (settings.badRecords()) {
         case SKIP -> badRecords.skipped(failure);
         case DEAD_LETTER -> {
@@ -157,7 +157,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
       return true;
     }
 
-    private boolean isResumed(SerializationFailure failure) {
+    private boolean isResumed(SerializationException failure) {
       return attributes
           .getAttribute(ActorAttributes.SupervisionStrategy.class)
           .map(strategy -> !strategy.decider().apply(failure).equals(Supervision.stop()))

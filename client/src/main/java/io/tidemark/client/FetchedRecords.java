@@ -7,7 +7,7 @@ import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordReader;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
@@ -86,7 +86,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   /**
    * The record that {@link #hasNext} has found. It stays the next one until {@link #skip}.
    *
-   * @throws SerializationFailure when a deserializer fails
+   * @throws SerializationException when a deserializer fails
    */
   <K, V> ConsumerRecord<K, V> peek(Deserializer<K> keys, Deserializer<V> values) {
     long offset = reader.offset();

@@ -101,7 +101,7 @@ final class GroupAdmin {
         .ask(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
             thrown ->
-                RequestRetrier.cause(thrown) instanceof GroupFailure it
+                RequestRetrier.cause(thrown) instanceof GroupException it
                         && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
                     ? CompletableFuture.completedFuture(
                         new GroupDescribed(
@@ -171,7 +171,7 @@ final class GroupAdmin {
     TopicDescription topic = topics.get(partition.topic());
     int partitions = topic.partitions().size();
     if (partition.partition() < 0 || partition.partition() >= partitions) {
-      throw new TopicFailure(
+      throw new TopicException(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           partition.topic(),
           "partition %d does not exist; the topic has only %d"

@@ -33,24 +33,26 @@ final class GroupCoordinatorClient {
     this.retrier = retrier;
   }
 
-  /** Fails with {@link GroupFailure}. */
+  /** Fails with {@link GroupException}. */
   CompletionStage<List<CommittedOffset>> committedOffsets(String groupId) {
     return ask(new FetchOffsets(groupId), OffsetsFetched.class).thenApply(OffsetsFetched::offsets);
   }
 
-  /** Commits like a consumer that is not a member of the group. Fails with {@link GroupFailure}. */
+  /**
+   * Commits like a consumer that is not a member of the group. Fails with {@link GroupException}.
+   */
   CompletionStage<Void> commit(String groupId, List<CommittedOffset> offsets) {
     return ask(new CommitOffsets(groupId, "", 0, 0, 0, offsets), GroupResponse.Done.class)
         .thenApply(done -> null);
   }
 
-  /** Fails with {@link GroupFailure}. */
+  /** Fails with {@link GroupException}. */
   <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
     return RequestRetrier.orFail(
             retrier.retryUntilFinal(
                 timeout -> askCoordinator(request, timeout),
                 response -> !response.error().isRetriable()),
-            silence -> new GroupFailure(silence.error(), request.groupId(), silence.getMessage()))
+            silence -> new GroupException(silence.error(), request.groupId(), silence.getMessage()))
         .thenCompose(
             response -> {
               if (answer.isInstance(response)) {
@@ -61,7 +63,7 @@ final class GroupCoordinatorClient {
                       ? failed.message()
                       : "unexpected answer " + response;
               return CompletableFuture.failedFuture(
-                  new GroupFailure(response.error(), request.groupId(), reason));
+                  new GroupException(response.error(), request.groupId(), reason));
             });
   }
 

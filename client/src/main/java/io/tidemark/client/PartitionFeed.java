@@ -192,7 +192,7 @@ final class PartitionFeed {
     } else if (start instanceof Start.Latest) {
       offset = reader.latest();
     } else {
-      offset = byPolicy(reader, new NoOffsetCommitted(partition));
+      offset = byPolicy(reader, new NoOffsetForPartitionException(partition));
     }
     return offset.thenApply(found -> new Place(found, -1));
   }
@@ -224,7 +224,7 @@ final class PartitionFeed {
               if (id == null) {
                 id = new PartitionId(served.topicId(), partition.partition());
               } else if (commitsAlone && !id.topicId().equals(served.topicId())) {
-                throw new ReadFailure(
+                throw new ReadException(
                     ErrorCode.UNKNOWN_TOPIC_ID,
                     partition.topic(),
                     partition.partition(),
@@ -251,13 +251,13 @@ final class PartitionFeed {
   /** Handles a log that does not have the next offset to read. */
   private CompletionStage<Place> elsewhere(PartitionReader reader, Place from, Throwable thrown) {
     Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-    if (failure instanceof LogTruncated truncated
+    if (failure instanceof LogTruncationException truncated
         && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
       long next = truncated.divergesAt();
       settings.listener().accept(new ConsumerEvent.Truncated(partition, from.offset(), next));
       return CompletableFuture.completedFuture(new Place(next, truncated.lastEpoch()));
     }
-    if (failure instanceof OffsetOutOfRange outOfRange) {
+    if (failure instanceof OffsetOutOfRangeException outOfRange) {
       return byPolicy(reader, outOfRange)
           .thenApply(
               next -> {

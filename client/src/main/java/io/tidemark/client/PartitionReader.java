@@ -27,7 +27,7 @@ import java.util.function.Function;
 /**
  * Reads one partition up to the high watermark. It follows the partition's leader, and answers
  * calls one after the other. A call without an answer within {@code tidemark.client.api-timeout}
- * fails with a {@link ReadFailure} that contains the reason. After {@link #close}, or when the
+ * fails with a {@link ReadException} that contains the reason. After {@link #close}, or when the
  * actor system has ended, all calls fail with an {@link IllegalStateException}.
  */
 public final class PartitionReader {
@@ -115,7 +115,7 @@ public final class PartitionReader {
   /**
    * Returns committed batches from an offset on, as stored in the log, including markers and
    * aborted ones. If there are no new records, an empty answer comes after 500 ms. Fails with
-   * {@link OffsetOutOfRange} or {@link ReadFailure}.
+   * {@link OffsetOutOfRangeException} or {@link ReadException}.
    */
   public CompletionStage<Batches> fetch(long offset) {
     return fetch(offset, -1, FETCH_BYTES, timeout)
@@ -133,7 +133,8 @@ public final class PartitionReader {
   public record Batches(ByteBuffer records, long highWatermark) {}
 
   /**
-   * Like {@link #fetch(long)}, but without a time limit. Can also fail with {@link LogTruncated}.
+   * Like {@link #fetch(long)}, but without a time limit. Can also fail with {@link
+   * LogTruncationException}.
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
@@ -159,8 +160,8 @@ public final class PartitionReader {
 
   /**
    * Emits all records from an offset on, and never completes. It continues after outages of any
-   * length. Fails with {@link OffsetOutOfRange}. Fails with {@link LogTruncated} when an unclean
-   * leader election has replaced records that it had emitted.
+   * length. Fails with {@link OffsetOutOfRangeException}. Fails with {@link LogTruncationException}
+   * when an unclean leader election has replaced records that it had emitted.
    */
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset) {
     return source(offset, Long.MAX_VALUE);

@@ -15,7 +15,7 @@ import io.tidemark.client.internal.SendQueue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.RecordPart;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -32,8 +32,8 @@ import java.util.function.Function;
  * in that order.
  *
  * <p>Each record uses memory until it is acknowledged or has failed, at most {@code buffer-memory}
- * in total. A record that is not acknowledged in time fails with a {@link ProducerFailure}. A key
- * or value that cannot be serialized fails with a {@link SerializationFailure}. An actor's thread
+ * in total. A record that is not acknowledged in time fails with a {@link ProducerException}. A key
+ * or value that cannot be serialized fails with a {@link SerializationException}. An actor's thread
  * completes the results, so use the {@code Async} methods of a stage for slow work.
  */
 public final class Producer<K, V> {
@@ -143,8 +143,8 @@ public final class Producer<K, V> {
 
   /**
    * Completes when the record is acknowledged according to the acks setting. Fails immediately with
-   * {@link BufferExhausted} when the buffer is full. The caller may then send more slowly and try
-   * this record again.
+   * {@link BufferExhaustedException} when the buffer is full. The caller may then send more slowly
+   * and try this record again.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
     PendingSend result = new PendingSend();
@@ -287,7 +287,7 @@ public final class Producer<K, V> {
       return null;
     } catch (RuntimeException e) {
       memory.release(outgoing.bytes);
-      return e instanceof ProducerFailure ? e : refusal(record, e.toString());
+      return e instanceof ProducerException ? e : refusal(record, e.toString());
     }
   }
 
@@ -306,7 +306,7 @@ public final class Producer<K, V> {
             name -> {
               String problem = problemOf(name);
               if (problem != null) {
-                throw new ProducerFailure(
+                throw new ProducerException(
                     ErrorCode.INVALID_TOPIC_EXCEPTION, name, -1, false, problem);
               }
               SendQueue sends = new SendQueue();
@@ -320,9 +320,9 @@ public final class Producer<K, V> {
         : TopicName.problemOf(topic);
   }
 
-  private ProducerFailure bufferFullFailure(ProducerRecord<?, ?> record, long size) {
+  private ProducerException bufferFullFailure(ProducerRecord<?, ?> record, long size) {
     if (size > memory.limit()) {
-      return new ProducerFailure(
+      return new ProducerException(
           ErrorCode.MESSAGE_TOO_LARGE,
           record.topic(),
           record.partition(),
@@ -331,17 +331,17 @@ public final class Producer<K, V> {
               .formatted(size, memory.limit()));
     }
     return memory.isClosed()
-        ? new ProducerFailure(
+        ? new ProducerException(
             ErrorCode.PRODUCER_CLOSED,
             record.topic(),
             record.partition(),
             false,
             "the producer is closed")
-        : new BufferExhausted(record.topic(), record.partition(), memory.limit());
+        : new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
   }
 
-  private static ProducerFailure refusal(ProducerRecord<?, ?> record, String reason) {
-    return new ProducerFailure(
+  private static ProducerException refusal(ProducerRecord<?, ?> record, String reason) {
+    return new ProducerException(
         ErrorCode.INVALID_REQUEST, record.topic(), record.partition(), false, reason);
   }
 

@@ -211,7 +211,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed found = described.topic();
     if (found.error() != ErrorCode.NONE) {
-      return perform(core.denied(found.error(), TopicFailure.NOT_AUTHORIZED));
+      return perform(core.denied(found.error(), TopicException.NOT_AUTHORIZED));
     }
     replicas.described(found);
     search.described(topic, found.topicId() != null, now());
@@ -309,7 +309,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       tell(
           failure.records(),
           i -> null,
-          new ProducerFailure(
+          new ProducerException(
               failure.error(),
               topic,
               failure.partition(),
@@ -338,7 +338,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    * result was reported. The memory is released before the next callback, which may need it to send
    * again.
    */
-  private void tell(Settled records, IntFunction<RecordMetadata> written, ProducerFailure failure) {
+  private void tell(
+      Settled records, IntFunction<RecordMetadata> written, ProducerException failure) {
     int count = records.callbacks().size();
     long left = records.reservedBytes();
     long each = left / count;
@@ -359,8 +360,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     memory.close();
     String reason = "the actor system has ended";
     performAll(core.failPending(reason));
-    ProducerFailure failure =
-        new ProducerFailure(ErrorCode.REQUEST_TIMED_OUT, topic, -1, false, reason);
+    ProducerException failure =
+        new ProducerException(ErrorCode.REQUEST_TIMED_OUT, topic, -1, false, reason);
     if (stumbledOn != null && reported < given) {
       refuse(stumbledOn, failure);
     }
@@ -376,7 +377,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     return this;
   }
 
-  private void refuse(OutgoingRecord record, ProducerFailure failure) {
+  private void refuse(OutgoingRecord record, ProducerException failure) {
     Callbacks.tell((SendCallback) record.callback, null, failure);
     memory.release(record.bytes);
   }

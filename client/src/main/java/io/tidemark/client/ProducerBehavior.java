@@ -37,8 +37,8 @@ public final class ProducerBehavior {
   /**
    * The record was not acknowledged.
    *
-   * @param cause a {@link ProducerFailure}, which says whether the record may have been written, or
-   *     a {@link io.tidemark.serialization.SerializationFailure}
+   * @param cause a {@link ProducerException}, which says whether the record may have been written,
+   *     or a {@link io.tidemark.serialization.SerializationException}
    */
   public record Failed(ProducerRecord<?, ?> record, Throwable cause) implements Reply {}
 

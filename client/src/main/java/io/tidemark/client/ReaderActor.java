@@ -167,7 +167,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       String reason = MAX_CALLS + " calls of this reader are already waiting; try again later";
       call.result()
           .completeExceptionally(
-              new ReadFailure(ErrorCode.REQUEST_TIMED_OUT, topic, partition, reason));
+              new ReadException(ErrorCode.REQUEST_TIMED_OUT, topic, partition, reason));
       return this;
     }
     boolean never = call.timeout() == null;
@@ -204,7 +204,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     if (found.error() != ErrorCode.NONE) {
       core.cancelRead();
       while (!calls.isEmpty()) {
-        fail(new ReadFailure(found.error(), topic, partition, TopicFailure.NOT_AUTHORIZED));
+        fail(new ReadException(found.error(), topic, partition, TopicException.NOT_AUTHORIZED));
       }
       return this;
     }
@@ -246,7 +246,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         waiting
             .call()
             .result()
-            .completeExceptionally(new ReadFailure(lastFailure.error(), topic, partition, reason));
+            .completeExceptionally(
+                new ReadException(lastFailure.error(), topic, partition, reason));
       }
     }
     if (first != null && calls.peek() != first) {
@@ -292,14 +293,14 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
           call instanceof Find find ? find.result() : ((DeleteBefore) call).result();
       result.complete(deliver.offset());
     } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
-      fail(new OffsetOutOfRange(topic, partition, outOfRange.offset()));
+      fail(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
     } else if (effect instanceof ReaderEffect.Truncated truncated) {
-      fail(new LogTruncated(new TopicPartition(topic, partition), truncated));
+      fail(new LogTruncationException(new TopicPartition(topic, partition), truncated));
     } else if (effect instanceof ReaderEffect.Refused refused) {
       fail(
           refused.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-              ? new ReadFailure(refused.error(), topic, partition, core.lastFailure().reason())
-              : new ReadFailure(refused.error(), topic, partition));
+              ? new ReadException(refused.error(), topic, partition, core.lastFailure().reason())
+              : new ReadException(refused.error(), topic, partition));
     } else if (effect instanceof ReaderEffect.ReportError complaint) {
       getContext()
           .getLog()

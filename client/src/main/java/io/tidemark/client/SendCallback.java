@@ -8,8 +8,8 @@ public interface SendCallback {
    * Must be fast and must not block, because the calling thread has other work.
    *
    * @param written null when the record failed
-   * @param failure null when the record was written; otherwise a {@link ProducerFailure} or a
-   *     {@link io.tidemark.serialization.SerializationFailure}
+   * @param failure null when the record was written; otherwise a {@link ProducerException} or a
+   *     {@link io.tidemark.serialization.SerializationException}
    */
   void onCompletion(RecordMetadata written, Throwable failure);
 }

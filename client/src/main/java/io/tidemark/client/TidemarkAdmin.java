@@ -41,7 +41,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Administers a cluster: topics, consumer groups, replicas, and the voters of the controller
- * quorum. {@link TidemarkClient#admin} returns it. Calls fail with {@link TopicFailure}, unless
+ * quorum. {@link TidemarkClient#admin} returns it. Calls fail with {@link TopicException}, unless
  * they name another failure. Brokers apply a change a moment after its call has completed.
  */
 public final class TidemarkAdmin {
@@ -66,7 +66,7 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * The names and ids of all topics, internal ones included. Fails with {@link TopicFailure} when
+   * The names and ids of all topics, internal ones included. Fails with {@link TopicException} when
    * no broker answers.
    */
   public CompletionStage<SortedMap<String, UUID>> listTopics() {
@@ -81,7 +81,7 @@ public final class TidemarkAdmin {
                 replyTo -> new ListTopics(after, replyTo),
                 DESCRIBE,
                 listed -> true),
-            silence -> new TopicFailure(silence.error(), null, silence.getMessage()))
+            silence -> new TopicException(silence.error(), null, silence.getMessage()))
         .thenCompose(
             listed -> {
               known.putAll(listed.topics());
@@ -109,7 +109,7 @@ public final class TidemarkAdmin {
         .thenApply(
             found -> {
               if (found.topicId() == null) {
-                throw new TopicFailure(
+                throw new TopicException(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, TopicSearch.NO_SUCH_TOPIC);
               }
               return found;
@@ -205,13 +205,13 @@ public final class TidemarkAdmin {
     return client.require(topic, request).thenApply(done -> null);
   }
 
-  /** All groups with members or offsets. Fails with {@link GroupFailure}. */
+  /** All groups with members or offsets. Fails with {@link GroupException}. */
   public CompletionStage<SortedMap<String, GroupState>> listGroups() {
     return groups.list();
   }
 
   /**
-   * Deletes a group's offsets. Fails with {@link GroupFailure} when it has members, or does not
+   * Deletes a group's offsets. Fails with {@link GroupException} when it has members, or does not
    * exist.
    */
   public CompletionStage<Void> deleteGroup(String groupId) {
@@ -219,8 +219,8 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Deletes a group's offsets in one topic. Fails with {@link GroupFailure} while members read that
-   * topic.
+   * Deletes a group's offsets in one topic. Fails with {@link GroupException} while members read
+   * that topic.
    */
   public CompletionStage<Void> deleteGroupOffsets(String groupId, String topic) {
     return describeTopic(topic).thenCompose(found -> groups.deleteOffsets(groupId, found));
@@ -228,8 +228,8 @@ public final class TidemarkAdmin {
 
   /**
    * The members, the progress and the lag of a consumer group. A group that never committed has no
-   * partitions. Fails with {@link GroupFailure} when the group's coordinator does not answer, and
-   * with {@link ReadFailure} when the leader of one of its partitions does not.
+   * partitions. Fails with {@link GroupException} when the group's coordinator does not answer, and
+   * with {@link ReadException} when the leader of one of its partitions does not.
    */
   public CompletionStage<GroupDescription> describeGroup(String groupId) {
     return groups.describe(groupId);
@@ -240,8 +240,8 @@ public final class TidemarkAdmin {
    * members of the group first: a group with members is refused. {@link PartitionReader} looks up
    * offsets by time.
    *
-   * <p>Fails with {@link GroupFailure} when the group has members or its coordinator does not
-   * answer, and with {@link TopicFailure} when a partition does not exist. Then no offset is
+   * <p>Fails with {@link GroupException} when the group has members or its coordinator does not
+   * answer, and with {@link TopicException} when a partition does not exist. Then no offset is
    * changed.
    *
    * @param offsets the next record to read in each partition, from 0; the group's other partitions
@@ -254,7 +254,7 @@ public final class TidemarkAdmin {
   /**
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
-   * Fails with {@link OffsetOutOfRange} when the offset is above the high watermark.
+   * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark.
    *
    * @param offset the first record that stays; −1 deletes all committed records
    * @return the first offset of the leader's log, which may be higher than the one asked for
@@ -269,7 +269,7 @@ public final class TidemarkAdmin {
   /**
    * Moves a partition to other brokers while it is in use. Completes when the move has begun: the
    * new replicas copy the log, then the old ones are removed, see {@link PartitionState}. Fails
-   * with {@link TopicFailure}.
+   * with {@link TopicException}.
    *
    * @param brokers the preferred leader first; null cancels a move. It replaces a move under way
    */
@@ -281,7 +281,7 @@ public final class TidemarkAdmin {
   /**
    * Adds a voter to the controller quorum. Waits up to 30 s until the broker has replicated the
    * quorum's log, and completes when the change is committed. Use an odd number of voters. Fails
-   * with {@link VoterFailure}.
+   * with {@link VoterException}.
    */
   public CompletionStage<Void> addVoter(int brokerId) {
     return changeVoters(new AddVoter(brokerId), brokerId);
@@ -289,7 +289,7 @@ public final class TidemarkAdmin {
 
   /**
    * Removes a voter. If it is the active controller, another voter takes over. Fails with {@link
-   * VoterFailure}.
+   * VoterException}.
    */
   public CompletionStage<Void> removeVoter(int brokerId) {
     return changeVoters(new RemoveVoter(brokerId), brokerId);
@@ -313,7 +313,7 @@ public final class TidemarkAdmin {
     return RequestRetrier.orFail(
             answer,
             silence ->
-                new VoterFailure(
+                new VoterException(
                     ErrorCode.REQUEST_TIMED_OUT,
                     brokerId,
                     silence.getMessage() + "; the voters may or may not have been changed"))
@@ -327,13 +327,13 @@ public final class TidemarkAdmin {
                       ? failed.message()
                       : "unexpected answer " + answered.response();
               return CompletableFuture.failedFuture(
-                  new VoterFailure(answered.response().error(), brokerId, reason));
+                  new VoterException(answered.response().error(), brokerId, reason));
             });
   }
 
   /**
-   * The state of one replica. Fails with {@link TopicFailure}, also when its broker does not answer
-   * within a few seconds.
+   * The state of one replica. Fails with {@link TopicException}, also when its broker does not
+   * answer within a few seconds.
    */
   public CompletionStage<ReplicaDescription> describeReplica(
       TopicDescription topic, int partition, int broker) {
@@ -341,7 +341,7 @@ public final class TidemarkAdmin {
     if (topic.topicId() == null || partition < 0 || address == null) {
       ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       String reason = "partition %d or broker %d does not exist".formatted(partition, broker);
-      return CompletableFuture.failedFuture(new TopicFailure(error, topic.topic(), reason));
+      return CompletableFuture.failedFuture(new TopicException(error, topic.topic(), reason));
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
     return RequestRetrier.orFail(
@@ -353,7 +353,7 @@ public final class TidemarkAdmin {
                     replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
                     RequestRetrier.least(DESCRIBE, apiTimeout)),
             silence ->
-                new TopicFailure(
+                new TopicException(
                     ErrorCode.REQUEST_TIMED_OUT,
                     topic.topic(),
                     "broker %d did not describe its replica of partition %d: %s"

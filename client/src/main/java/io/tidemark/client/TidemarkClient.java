@@ -202,7 +202,7 @@ public final class TidemarkClient {
       String topic, int partition, ReaderActor.Source source, Duration timeout) {
     if (topic == null || partition < 0) {
       return CompletableFuture.failedFuture(
-          new ReadFailure(
+          new ReadException(
               ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
               topic,
               partition,
@@ -225,7 +225,7 @@ public final class TidemarkClient {
 
   /**
    * Creates a topic. Completes when the controller quorum has committed it. Its partitions have
-   * leaders a moment later. Fails with {@link TopicFailure}.
+   * leaders a moment later. Fails with {@link TopicException}.
    *
    * @param configs see {@code TopicConfig} for the names
    */
@@ -233,22 +233,22 @@ public final class TidemarkClient {
       String name, int partitions, int replicationFactor, Map<String, String> configs) {
     if (configs != null && configs.keySet().stream().anyMatch(Objects::isNull)) {
       return CompletableFuture.failedFuture(
-          new TopicFailure(ErrorCode.INVALID_CONFIG, name, "a setting has no name"));
+          new TopicException(ErrorCode.INVALID_CONFIG, name, "a setting has no name"));
     }
     CreateTopic request =
         new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs);
     return require(name, request).thenApply(created -> request.topicId());
   }
 
-  static TopicFailure failure(String topic, ControllerResponse response) {
+  static TopicException failure(String topic, ControllerResponse response) {
     String message =
         response instanceof ControllerResponse.Failed failed
             ? failed.message()
             : "unexpected answer " + response;
-    return new TopicFailure(response.error(), topic, message);
+    return new TopicException(response.error(), topic, message);
   }
 
-  /** Like {@link #ask}, but an error becomes a {@link TopicFailure}. */
+  /** Like {@link #ask}, but an error becomes a {@link TopicException}. */
   CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
     return ask(topic, request)
         .thenApply(
@@ -269,7 +269,7 @@ public final class TidemarkClient {
                 ANSWER,
                 answered -> true),
             silence ->
-                new TopicFailure(
+                new TopicException(
                     ErrorCode.REQUEST_TIMED_OUT,
                     topic,
                     "%s; it is unknown whether this %s was done"
@@ -279,7 +279,7 @@ public final class TidemarkClient {
 
   /**
    * Describes a topic as one of the brokers currently knows it; null describes only the cluster. An
-   * unknown topic has no ID and no partitions. Fails with {@link TopicFailure} when no broker
+   * unknown topic has no ID and no partitions. Fails with {@link TopicException} when no broker
    * answers.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
@@ -289,7 +289,7 @@ public final class TidemarkClient {
                 replyTo -> new DescribeTopic(topic, replyTo),
                 DESCRIBE,
                 found -> true),
-            silence -> new TopicFailure(silence.error(), topic, silence.getMessage()))
+            silence -> new TopicException(silence.error(), topic, silence.getMessage()))
         .thenApply(TidemarkClient::authorized)
         .thenApply(
             found ->
@@ -304,7 +304,7 @@ public final class TidemarkClient {
 
   private static TopicDescribed authorized(TopicDescribed found) {
     if (found.error() != ErrorCode.NONE) {
-      throw new TopicFailure(found.error(), found.topic(), TopicFailure.NOT_AUTHORIZED);
+      throw new TopicException(found.error(), found.topic(), TopicException.NOT_AUTHORIZED);
     }
     return found;
   }

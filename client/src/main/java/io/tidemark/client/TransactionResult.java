@@ -10,7 +10,7 @@ public sealed interface TransactionResult {
   /**
    * No record and no offset counts, so it is safe to do the work again.
    *
-   * @param reason the exception of the body, of a record, or a {@link TransactionFailure}
+   * @param reason the exception of the body, of a record, or a {@link TransactionException}
    */
   record Aborted(Throwable reason) implements TransactionResult {}
 
@@ -18,5 +18,5 @@ public sealed interface TransactionResult {
    * The commit got no answer. All of the transaction counts or none of it: read the topic to find
    * out.
    */
-  record Unknown(TransactionFailure reason) implements TransactionResult {}
+  record Unknown(TransactionException reason) implements TransactionResult {}
 }

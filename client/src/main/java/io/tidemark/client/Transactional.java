@@ -12,7 +12,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.serialization.RecordPart;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -147,12 +147,12 @@ public final class Transactional {
       Envelope<K, V> envelope,
       List<ProducerRecord<ByteBuffer, ByteBuffer>> records,
       long bytes,
-      SerializationFailure failure) {
+      SerializationException failure) {
 
     static <K, V> Serialized<K, V> of(Envelope<K, V> envelope, ProducerSettings<K, V> settings) {
       try {
         return serialize(envelope, settings);
-      } catch (SerializationFailure failure) {
+      } catch (SerializationException failure) {
         return new Serialized<>(envelope, List.of(), 0, failure);
       }
     }

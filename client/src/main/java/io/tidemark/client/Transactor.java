@@ -99,9 +99,9 @@ final class Transactor {
         : new TransactionResult.Unknown(failureOf(effect));
   }
 
-  private TransactionFailure failureOf(TransactionEffect effect) {
+  private TransactionException failureOf(TransactionEffect effect) {
     TransactionEffect.Failure failure = (TransactionEffect.Failure) effect;
-    return new TransactionFailure(failure.error(), id, failure.reason());
+    return new TransactionException(failure.error(), id, failure.reason());
   }
 
   private CompletionStage<TransactionEffect> ask(

@@ -19,7 +19,7 @@ public interface Deserializer<T> {
   /**
    * @param data the bytes between its position and its limit; they must not be modified
    * @throws Exception when the bytes are not a valid T. The stream then fails with a {@link
-   *     SerializationFailure} that contains the record's position and the cause
+   *     SerializationException} that contains the record's position and the cause
    */
   T deserialize(String topic, ByteBuffer data) throws Exception;
 

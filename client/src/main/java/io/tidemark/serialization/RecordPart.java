@@ -5,7 +5,7 @@ import java.util.Objects;
 
 /**
  * A record's key or value. Serializes and deserializes it: null stays null, and any exception
- * becomes a {@link SerializationFailure} with the record's position.
+ * becomes a {@link SerializationException} with the record's position.
  */
 public enum RecordPart {
   KEY,
@@ -13,7 +13,7 @@ public enum RecordPart {
 
   /**
    * @param partition −1 when no partition was chosen
-   * @throws SerializationFailure with the serializer's exception as its cause
+   * @throws SerializationException with the serializer's exception as its cause
    */
   public <T> ByteBuffer serialize(Serializer<? super T> with, String topic, int partition, T data) {
     if (data == null) {
@@ -22,13 +22,13 @@ public enum RecordPart {
     try {
       return Objects.requireNonNull(with.serialize(topic, data), "the serializer returned null");
     } catch (Exception e) {
-      throw new SerializationFailure(this, topic, partition, -1, e);
+      throw new SerializationException(this, topic, partition, -1, e);
     }
   }
 
   /**
    * @param data the deserializer may change its position
-   * @throws SerializationFailure with the deserializer's exception as its cause
+   * @throws SerializationException with the deserializer's exception as its cause
    */
   public <T> T deserialize(
       Deserializer<? extends T> with, String topic, int partition, long offset, ByteBuffer data) {
@@ -38,7 +38,7 @@ public enum RecordPart {
     try {
       return with.deserialize(topic, data);
     } catch (Exception e) {
-      throw new SerializationFailure(this, topic, partition, offset, e);
+      throw new SerializationException(this, topic, partition, offset, e);
     }
   }
 }

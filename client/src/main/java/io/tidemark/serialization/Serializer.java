@@ -21,7 +21,7 @@ public interface Serializer<T> {
    * @return the bytes between its position and its limit; they must not be modified afterwards.
    *     Never null
    * @throws Exception when the data cannot be serialized. The record then fails with a {@link
-   *     SerializationFailure} that contains the cause; returning null has the same effect
+   *     SerializationException} that contains the cause; returning null has the same effect
    */
   ByteBuffer serialize(String topic, T data) throws Exception;
 

@@ -38,7 +38,7 @@ class ClientFrameTest {
 
       ExecutionException refused =
           assertThrows(ExecutionException.class, () -> sent.get(30, TimeUnit.SECONDS));
-      ProducerFailure failure = assertInstanceOf(ProducerFailure.class, refused.getCause());
+      ProducerException failure = assertInstanceOf(ProducerException.class, refused.getCause());
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
       assertTrue(failure.getMessage().contains("maximum-frame-size"), failure.getMessage());
     } finally {

@@ -17,7 +17,7 @@ import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.record.Record;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -156,7 +156,7 @@ class ProducerTest {
     get(producer.close());
     CompletableFuture<Throwable> late = new CompletableFuture<>();
     producer.send(record("too late"), (written, failure) -> late.complete(failure));
-    assertInstanceOf(ProducerFailure.class, get(late));
+    assertInstanceOf(ProducerException.class, get(late));
     CompletableFuture<Throwable> nothing = new CompletableFuture<>();
     producer.send(null, (written, failure) -> nothing.complete(failure));
     assertInstanceOf(NullPointerException.class, get(nothing));
@@ -174,7 +174,7 @@ class ProducerTest {
         new SendCallback() {
           @Override
           public void onCompletion(RecordMetadata metadata, Throwable failure) {
-            if (failure instanceof BufferExhausted) {
+            if (failure instanceof BufferExhaustedException) {
               refused.incrementAndGet();
               producer.send(record("y".repeat(800)), this);
             } else if (failure == null) {
@@ -197,9 +197,9 @@ class ProducerTest {
   void producers_cannot_write_to_the_group_offsets_topic() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
 
-    ProducerFailure failure =
+    ProducerException failure =
         failureOf(
-            ProducerFailure.class,
+            ProducerException.class,
             producer.send(new ProducerRecord<>("__consumer_offsets", "tea")));
 
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, failure.error());
@@ -265,7 +265,8 @@ class ProducerTest {
     List<CompletionStage<RecordMetadata>> fitting =
         List.of(producer.send(record(LARGE)), producer.send(record(LARGE)));
 
-    BufferExhausted refused = failureOf(BufferExhausted.class, producer.send(record(LARGE)));
+    BufferExhaustedException refused =
+        failureOf(BufferExhaustedException.class, producer.send(record(LARGE)));
     broker.release();
 
     assertFalse(refused.mayBeWritten());
@@ -284,7 +285,7 @@ class ProducerTest {
             .map(ProducerTest::record)
             .runWith(Producer.plainSink(small()), kit.system());
 
-    ProducerFailure failure = failureOf(ProducerFailure.class, done);
+    ProducerException failure = failureOf(ProducerException.class, done);
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
     assertTrue(failure.getMessage().contains("buffer-memory is only 1024"), failure.getMessage());
   }
@@ -296,7 +297,7 @@ class ProducerTest {
             .map(ProducerTest::record)
             .runWith(Producer.plainSink(settings), kit.system());
 
-    ProducerFailure failure = failureOf(ProducerFailure.class, done);
+    ProducerException failure = failureOf(ProducerException.class, done);
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
     assertEquals("orders", failure.topic());
     assertEquals(0, failure.partition());
@@ -331,8 +332,8 @@ class ProducerTest {
   void a_serialization_error_fails_the_completion_stage_instead_of_throwing() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
 
-    SerializationFailure failure =
-        failureOf(SerializationFailure.class, producer.send(record("\ud800")));
+    SerializationException failure =
+        failureOf(SerializationException.class, producer.send(record("\ud800")));
 
     assertEquals("orders", failure.topic());
     failureOf(NullPointerException.class, producer.send(null));
@@ -344,8 +345,8 @@ class ProducerTest {
   void an_invalid_topic_name_is_rejected_at_once_and_blocks_nothing() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
 
-    ProducerFailure failure =
-        failureOf(ProducerFailure.class, producer.send(new ProducerRecord<>("no/topic", "tea")));
+    ProducerException failure =
+        failureOf(ProducerException.class, producer.send(new ProducerRecord<>("no/topic", "tea")));
 
     assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, failure.error());
     assertTrue(failure.getMessage().contains("allowed: 1 to 249"), failure.getMessage());
@@ -360,7 +361,7 @@ class ProducerTest {
     CompletionStage<RecordMetadata> before = producer.send(record("before"));
 
     CompletionStage<?> closed = producer.close();
-    ProducerFailure late = failureOf(ProducerFailure.class, producer.send(record("after")));
+    ProducerException late = failureOf(ProducerException.class, producer.send(record("after")));
     await(() -> assertEquals(1, broker.unanswered()));
     assertFalse(closed.toCompletableFuture().isDone());
     broker.release();
@@ -424,8 +425,8 @@ class ProducerTest {
 
     kit.shutdownTestKit();
 
-    assertTrue(failureOf(ProducerFailure.class, sent).mayBeWritten());
-    failureOf(ProducerFailure.class, producer.send(record("after")));
+    assertTrue(failureOf(ProducerException.class, sent).mayBeWritten());
+    failureOf(ProducerException.class, producer.send(record("after")));
   }
 
   @Test
@@ -466,7 +467,7 @@ class ProducerTest {
     ProducerBehavior.Failed failed =
         refusals.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
     assertEquals(huge, failed.record());
-    assertInstanceOf(ProducerFailure.class, failed.cause());
+    assertInstanceOf(ProducerException.class, failed.cause());
     flushes.receiveMessage(TIMEOUT);
 
     actor.tell(new ProducerBehavior.Send<>(record("cake"), replies.getRef()));

@@ -13,8 +13,8 @@ import akka.actor.typed.ActorRef;
 import io.tidemark.client.internal.ActorTransport;
 import io.tidemark.client.internal.BrokerTransport;
 import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.NoResponseException;
 import io.tidemark.client.internal.SharedLookUps;
-import io.tidemark.client.internal.Unanswered;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
@@ -111,7 +111,7 @@ class TidemarkClientTest {
             client.system(),
             () ->
                 failureOf(
-                    ProducerFailure.class,
+                    ProducerException.class,
                     producer.send(new ProducerRecord<>("missing", "key", "value"))));
     producer.close();
   }
@@ -127,7 +127,7 @@ class TidemarkClientTest {
             reader.firstSince(Instant.EPOCH),
             reader.fetch(0),
             reader.deleteBefore(-1))) {
-      ReadFailure failure = failureOf(ReadFailure.class, asked);
+      ReadException failure = failureOf(ReadException.class, asked);
       assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failure.error());
       assertMessageContains(failure, "missing-0", "PT0.3S", "create it");
     }
@@ -138,7 +138,7 @@ class TidemarkClientTest {
   void a_reader_of_a_nonexistent_replica_reports_the_brokers_that_have_one() throws Exception {
     PartitionReader reader = get(client.replicaReader(TOPIC, 0, 9));
 
-    assertMessageContains(failureOf(ReadFailure.class, reader.fetch(3)), "broker 9", "[1]");
+    assertMessageContains(failureOf(ReadException.class, reader.fetch(3)), "broker 9", "[1]");
     assertEquals(8, get(reader.latest()));
     reader.close();
   }
@@ -154,7 +154,7 @@ class TidemarkClientTest {
           nodes.askAny(
               TopicDescribed.class, replyTo -> new DescribeTopic(null, replyTo), LONG_TIMEOUT);
 
-      Unanswered failure = failureOf(Unanswered.class, answer);
+      NoResponseException failure = failureOf(NoResponseException.class, answer);
       assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
       assertMessageContains(failure, address);
     } finally {
@@ -184,7 +184,7 @@ class TidemarkClientTest {
 
     for (CompletionStage<?> asked :
         List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3))) {
-      ReadFailure failure = failureOf(ReadFailure.class, asked);
+      ReadException failure = failureOf(ReadException.class, asked);
       assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
       assertMessageContains(failure, "epoch 5", "epoch 4");
     }
@@ -201,7 +201,7 @@ class TidemarkClientTest {
     broker.leaderEpoch = 1;
 
     assertEquals(
-        ErrorCode.UNKNOWN_LEADER_EPOCH, failureOf(ReadFailure.class, first.latest()).error());
+        ErrorCode.UNKNOWN_LEADER_EPOCH, failureOf(ReadException.class, first.latest()).error());
   }
 
   @Test
@@ -226,7 +226,7 @@ class TidemarkClientTest {
       reader.tell(new ReaderActor.Read(8, -1, 100, Duration.ofMillis(400), read));
       reads.add(read);
     }
-    reads.forEach(read -> failureOf(ReadFailure.class, read));
+    reads.forEach(read -> failureOf(ReadException.class, read));
 
     long allowed = 1 + (System.nanoTime() - began) / SharedLookUps.SHARED_NANOS;
     assertTrue(asks.get() <= allowed, asks + " look-ups, allowed: " + allowed);
@@ -293,18 +293,18 @@ class TidemarkClientTest {
   void unresponsive_brokers_are_not_reported_as_a_missing_topic() {
     TidemarkClient lonely = clientOf(UNREACHABLE_ADDRESS);
 
-    TopicFailure described = failureOf(TopicFailure.class, lonely.describeTopic(TOPIC));
+    TopicException described = failureOf(TopicException.class, lonely.describeTopic(TOPIC));
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, described.error());
     assertMessageContains(described, "topic 'orders'", UNREACHABLE_ADDRESS, "PT0.3S");
     assertMessageContains(
-        failureOf(TopicFailure.class, lonely.createTopic(TOPIC, 1, 1, Map.of())),
+        failureOf(TopicException.class, lonely.createTopic(TOPIC, 1, 1, Map.of())),
         UNREACHABLE_ADDRESS,
         "it is unknown whether this CreateTopic was done");
     assertMessageContains(
-        failureOf(GroupFailure.class, lonely.admin().describeGroup("billing")),
+        failureOf(GroupException.class, lonely.admin().describeGroup("billing")),
         UNREACHABLE_ADDRESS);
     assertMessageContains(
-        failureOf(TopicFailure.class, lonely.describeTopic(null)),
+        failureOf(TopicException.class, lonely.describeTopic(null)),
         "REQUEST_TIMED_OUT: the cluster");
   }
 
@@ -324,7 +324,7 @@ class TidemarkClientTest {
   void describing_a_topic_fails_while_all_brokers_are_still_starting() {
     broker.notReady.set(Integer.MAX_VALUE);
 
-    TopicFailure failure = failureOf(TopicFailure.class, client.describeTopic(TOPIC));
+    TopicException failure = failureOf(TopicException.class, client.describeTopic(TOPIC));
 
     assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, failure.error());
   }
@@ -334,7 +334,8 @@ class TidemarkClientTest {
     TopicDescription topic = get(client.describeTopic(TOPIC));
 
     assertMessageContains(
-        failureOf(TopicFailure.class, client.admin().describeReplica(topic, 0, ScriptedBroker.ID)),
+        failureOf(
+            TopicException.class, client.admin().describeReplica(topic, 0, ScriptedBroker.ID)),
         "broker 1",
         "partition 0",
         broker.address());
@@ -377,7 +378,7 @@ class TidemarkClientTest {
 
     assertEquals(
         "TOPIC_ALREADY_EXISTS: topic 'orders' exists",
-        failureOf(TopicFailure.class, client.createTopic(TOPIC, 1, 1, Map.of())).getMessage());
+        failureOf(TopicException.class, client.createTopic(TOPIC, 1, 1, Map.of())).getMessage());
   }
 
   @Test

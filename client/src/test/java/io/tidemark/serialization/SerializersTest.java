@@ -37,9 +37,9 @@ class SerializersTest {
     return RecordPart.VALUE.deserialize(back, "orders", 0, 0, bytes);
   }
 
-  private static <T> SerializationFailure failureOf(Deserializer<T> deserializer, String bytes) {
+  private static <T> SerializationException failureOf(Deserializer<T> deserializer, String bytes) {
     return assertThrows(
-        SerializationFailure.class,
+        SerializationException.class,
         () -> RecordPart.KEY.deserialize(deserializer, "orders", 3, 17, UTF_8.encode(bytes)));
   }
 
@@ -105,9 +105,9 @@ class SerializersTest {
             Serializer.ofSystem(KIT.system()), "orders", -1, new Wish("tea"));
     Deserializer<ReplicaMessage> other = Deserializer.ofSystem(KIT.system(), ReplicaMessage.class);
 
-    SerializationFailure failure =
+    SerializationException failure =
         assertThrows(
-            SerializationFailure.class,
+            SerializationException.class,
             () -> RecordPart.VALUE.deserialize(other, "orders", 0, 0, wish));
     assertInstanceOf(ClassCastException.class, failure.getCause());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "short").getCause());
@@ -121,7 +121,7 @@ class SerializersTest {
 
   @Test
   void a_deserialization_error_names_topic_partition_offset_and_cause() {
-    SerializationFailure failure = failureOf(Deserializer.json(Order.class), "no json");
+    SerializationException failure = failureOf(Deserializer.json(Order.class), "no json");
 
     assertEquals(RecordPart.KEY, failure.part());
     assertEquals("orders", failure.topic());
@@ -136,9 +136,9 @@ class SerializersTest {
 
   @Test
   void a_serialization_error_names_the_topic() {
-    SerializationFailure failure =
+    SerializationException failure =
         assertThrows(
-            SerializationFailure.class,
+            SerializationException.class,
             () -> RecordPart.VALUE.serialize(Serializer.string(), "orders", -1, "\ud800"));
 
     assertInstanceOf(CharacterCodingException.class, failure.getCause());
@@ -153,15 +153,15 @@ class SerializersTest {
     ByteBuffer bad = ByteBuffer.wrap(new byte[] {(byte) 0xc3, 0x28});
 
     assertThrows(
-        SerializationFailure.class,
+        SerializationException.class,
         () -> RecordPart.VALUE.deserialize(Deserializer.string(), "orders", 0, 0, bad));
   }
 
   @Test
   void a_serializer_that_returns_null_fails_the_record_and_deletes_nothing() {
-    SerializationFailure failure =
+    SerializationException failure =
         assertThrows(
-            SerializationFailure.class,
+            SerializationException.class,
             () -> RecordPart.VALUE.serialize((topic, data) -> null, "orders", -1, "tea"));
 
     assertTrue(failure.getMessage().contains("returned null"), failure.getMessage());

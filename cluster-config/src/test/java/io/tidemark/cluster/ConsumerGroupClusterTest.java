@@ -24,7 +24,7 @@ import io.tidemark.client.GroupDescription;
 import io.tidemark.client.GroupDescription.Progress;
 import io.tidemark.client.Subscription;
 import io.tidemark.client.Subscriptions;
-import io.tidemark.client.TopicFailure;
+import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.GroupRequests;
@@ -374,7 +374,7 @@ class ConsumerGroupClusterTest {
             CompletionException.class,
             () -> await(cluster.client().createTopic(TopicName.GROUPS, 1, 1, Map.of())));
 
-    assertTrue(failure.getCause() instanceof TopicFailure, failure::toString);
+    assertTrue(failure.getCause() instanceof TopicException, failure::toString);
   }
 
   @Test

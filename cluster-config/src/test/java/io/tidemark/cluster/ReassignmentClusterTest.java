@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.TopicFailure;
+import io.tidemark.client.TopicException;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import java.io.IOException;
@@ -99,7 +99,7 @@ class ReassignmentClusterTest {
         assertThrows(
             CompletionException.class,
             () -> await(cluster.client().admin().reassignPartition(topic, 0, List.of(9))));
-    TopicFailure refused = assertInstanceOf(TopicFailure.class, failure.getCause());
+    TopicException refused = assertInstanceOf(TopicException.class, failure.getCause());
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, refused.error());
   }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.client.VoterFailure;
+import io.tidemark.client.VoterException;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.Voter;
@@ -37,7 +37,7 @@ class VoterClusterTest {
           assertThrows(
               CompletionException.class,
               () -> await(cluster.client().admin().removeVoter(controller)));
-      VoterFailure refused = assertInstanceOf(VoterFailure.class, failure.getCause());
+      VoterException refused = assertInstanceOf(VoterException.class, failure.getCause());
       assertEquals(ErrorCode.VOTER_NOT_FOUND, refused.error());
 
       await(cluster.client().admin().addVoter(controller));
@@ -57,7 +57,7 @@ class VoterClusterTest {
       CompletionException failure =
           assertThrows(
               CompletionException.class, () -> await(cluster.client().admin().removeVoter(living)));
-      VoterFailure rejected = assertInstanceOf(VoterFailure.class, failure.getCause());
+      VoterException rejected = assertInstanceOf(VoterException.class, failure.getCause());
       assertEquals(ErrorCode.INVALID_REQUEST, rejected.error(), rejected.getMessage());
       await(cluster.client().admin().removeVoter(dead));
 

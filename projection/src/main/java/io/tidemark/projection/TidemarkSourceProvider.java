@@ -40,8 +40,9 @@ import scala.Option;
  * Instead, the stream fails with
  *
  * <ul>
- *   <li>{@link io.tidemark.client.OffsetOutOfRange} when retention has deleted the next record
- *   <li>{@link io.tidemark.client.LogTruncated} when records were replaced
+ *   <li>{@link io.tidemark.client.OffsetOutOfRangeException} when retention has deleted the next
+ *       record
+ *   <li>{@link io.tidemark.client.LogTruncationException} when records were replaced
  * </ul>
  *
  * Then call {@code ProjectionManagement.updateOffset} with {@link #offset} to continue elsewhere.

@@ -19,8 +19,8 @@ import akka.projection.jdbc.javadsl.JdbcProjection;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
-import io.tidemark.client.LogTruncated;
-import io.tidemark.client.OffsetOutOfRange;
+import io.tidemark.client.LogTruncationException;
+import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -249,7 +249,7 @@ class TidemarkSourceProviderTest {
     assertTrue(firstOfTheNext.leaderEpoch() > epoch);
     assertEquals("5", readBehind("replaced", 4, firstOfTheNext.leaderEpoch()).value());
     assertEquals("5", readBehind("replaced", 4, -1).value());
-    assertEquals(3, failure(LogTruncated.class, "replaced", 4, epoch).divergesAt());
+    assertEquals(3, failure(LogTruncationException.class, "replaced", 4, epoch).divergesAt());
   }
 
   @Test
@@ -260,7 +260,7 @@ class TidemarkSourceProviderTest {
 
     assertEquals("8", read("gone", Optional.empty()).value());
     assertEquals("8", readBehind("gone", 7, -1).value());
-    assertEquals(4, failure(OffsetOutOfRange.class, "gone", 3, -1).offset());
+    assertEquals(4, failure(OffsetOutOfRangeException.class, "gone", 3, -1).offset());
   }
 
   @Test

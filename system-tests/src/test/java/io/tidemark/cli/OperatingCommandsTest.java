@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TidemarkAdmin;
-import io.tidemark.client.TopicFailure;
+import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.protocol.TopicName;
 import java.nio.file.Files;
@@ -109,7 +109,7 @@ class OperatingCommandsTest {
       }
     }
     cluster.await(1, STATUS, "\"replicas\":0");
-    assertThrows(TopicFailure.class, () -> BlockingCalls.await(admin.unregisterBroker(3)));
+    assertThrows(TopicException.class, () -> BlockingCalls.await(admin.unregisterBroker(3)));
     cluster.nodes.kill(3);
     cluster.await(1, STATUS, "NODE_DOWN");
     run("Add or remove a node", 0, "done", "done");

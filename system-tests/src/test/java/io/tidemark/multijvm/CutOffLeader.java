@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ConsumerRecord;
-import io.tidemark.client.ProducerFailure;
+import io.tidemark.client.ProducerException;
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
@@ -79,7 +79,7 @@ class CutOffLeader {
           CompletionException failed =
               assertThrows(CompletionException.class, () -> await(cutOff.write(5)));
 
-          ProducerFailure failure = assertInstanceOf(ProducerFailure.class, failed.getCause());
+          ProducerException failure = assertInstanceOf(ProducerException.class, failed.getCause());
           assertTrue(
               Set.of(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_ENOUGH_REPLICAS)
                   .contains(failure.error()),

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.client.ProducerFailure;
+import io.tidemark.client.ProducerException;
 import io.tidemark.common.Acks;
 import java.time.Duration;
 import java.util.List;
@@ -86,7 +86,7 @@ class OneWayCut {
           CompletableFuture<Void> through = longTimeout.write(300);
           CompletionException failed =
               assertThrows(CompletionException.class, () -> await(shortTimeout.write(1)));
-          assertInstanceOf(ProducerFailure.class, failed.getCause());
+          assertInstanceOf(ProducerException.class, failed.getCause());
 
           heal();
           await(through);

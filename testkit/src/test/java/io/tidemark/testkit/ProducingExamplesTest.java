@@ -13,10 +13,10 @@ import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.BufferExhausted;
+import io.tidemark.client.BufferExhaustedException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerBehavior;
-import io.tidemark.client.ProducerFailure;
+import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerMessage;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -104,7 +104,7 @@ class ProducingExamplesTest {
             .withAttributes(
                 ActorAttributes.withSupervisionStrategy(
                     failure ->
-                        failure instanceof ProducerFailure refused && !refused.mayBeWritten()
+                        failure instanceof ProducerException refused && !refused.mayBeWritten()
                             ? Supervision.resume()
                             : Supervision.stop()))
             .runWith(Sink.ignore(), system);
@@ -125,7 +125,7 @@ class ProducingExamplesTest {
                   if (failure == null) {
                     return "taken as number " + written.offset();
                   }
-                  return failure instanceof BufferExhausted ? "too busy" : "try again";
+                  return failure instanceof BufferExhaustedException ? "too busy" : "try again";
                 });
     // docs: end
     assertEquals("taken as number", TestNodes.await(answer).substring(0, 15));

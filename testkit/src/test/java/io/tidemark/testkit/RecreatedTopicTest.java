@@ -9,7 +9,7 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
-import io.tidemark.client.ReadFailure;
+import io.tidemark.client.ReadException;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.ErrorCode;
@@ -60,6 +60,6 @@ class RecreatedTopicTest {
     recreate("committed");
 
     assertEquals(
-        ErrorCode.UNKNOWN_TOPIC_ID, assertInstanceOf(ReadFailure.class, failureOf(done)).error());
+        ErrorCode.UNKNOWN_TOPIC_ID, assertInstanceOf(ReadException.class, failureOf(done)).error());
   }
 }

@@ -16,7 +16,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.TopicFailure;
+import io.tidemark.client.TopicException;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.protocol.PartitionId;
 import java.nio.file.Files;
@@ -77,7 +77,7 @@ class SingleNodeTest {
             CompletionException.class,
             () -> TestNodes.await(client.admin().describeReplica(none, 0, 1)));
 
-    assertInstanceOf(TopicFailure.class, refused.getCause());
+    assertInstanceOf(TopicException.class, refused.getCause());
     assertThrows(IllegalArgumentException.class, () -> new PartitionId(null, 0));
     try (Numbers numbers = new Numbers(TIDEMARK, "well")) {
       TestNodes.await(numbers.write(10));

@@ -20,7 +20,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
-import io.tidemark.client.ProducerFailure;
+import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
@@ -31,7 +31,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
-import io.tidemark.serialization.SerializationFailure;
+import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
 import java.util.List;
@@ -95,7 +95,7 @@ class TransactionsExamplesTest {
 
     assertEquals(new TransactionResult.Committed(), await(result));
     assertSame(overdrawn, reasonOf(refused));
-    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, ((ProducerFailure) reasonOf(tooLarge)).error());
+    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, ((ProducerException) reasonOf(tooLarge)).error());
     assertTrue(
         TIDEMARK
             .read("accounts", Deserializer.string(), IsolationLevel.READ_UNCOMMITTED)
@@ -267,7 +267,7 @@ class TransactionsExamplesTest {
             .run(system);
 
     assertInstanceOf(
-        SerializationFailure.class,
+        SerializationException.class,
         assertThrows(CompletionException.class, () -> await(ended)).getCause());
   }
 }

@@ -9,7 +9,7 @@ import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
 import io.tidemark.client.Producer;
-import io.tidemark.client.ProducerFailure;
+import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
@@ -262,7 +262,7 @@ final class Demo {
     }
     Throwable cause = failure instanceof CompletionException c ? c.getCause() : failure;
     ledger.failed(record, cause.getMessage(), System.nanoTime());
-    if (cause instanceof ProducerFailure refused
+    if (cause instanceof ProducerException refused
         && refused.error() == ErrorCode.MESSAGE_TOO_LARGE) {
       progress.report(cause.getMessage());
     }

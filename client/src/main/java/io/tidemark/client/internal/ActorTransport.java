@@ -61,7 +61,8 @@ public final class ActorTransport implements BrokerTransport {
             found -> {
               if (((ActorIdentity) found).getActorRef().isEmpty()) {
                 absence.completeExceptionally(
-                    new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, ABSENT.formatted(address)));
+                    new NoResponseException(
+                        ErrorCode.BROKER_NOT_AVAILABLE, ABSENT.formatted(address)));
               }
             });
     return absence;

@@ -11,7 +11,10 @@ import java.util.function.Function;
 public interface BrokerTransport {
   void tell(String address, BrokerMessage message);
 
-  /** Fails with a {@link java.util.concurrent.TimeoutException}, or with {@link Unanswered}. */
+  /**
+   * Fails with a {@link java.util.concurrent.TimeoutException}, or with {@link
+   * NoResponseException}.
+   */
   <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout);
 

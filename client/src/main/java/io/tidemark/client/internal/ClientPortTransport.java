@@ -56,7 +56,8 @@ public final class ClientPortTransport implements BrokerTransport {
         .handleAsync(
             (answer, failure) -> {
               if (failure instanceof IOException) {
-                throw new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, lost(address, failure));
+                throw new NoResponseException(
+                    ErrorCode.BROKER_NOT_AVAILABLE, lost(address, failure));
               } else if (failure != null) {
                 throw new CompletionException(failure);
               }

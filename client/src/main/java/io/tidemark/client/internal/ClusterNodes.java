@@ -111,7 +111,7 @@ public final class ClusterNodes {
               if (RequestRetrier.cause(failure) instanceof TimeoutException) {
                 silentSince.put(address, System.nanoTime());
                 return CompletableFuture.<T>failedFuture(
-                    new Unanswered(
+                    new NoResponseException(
                         ErrorCode.REQUEST_TIMED_OUT,
                         "the broker at %s did not answer within %s; check that it runs and can be reached"
                             .formatted(address, timeout)));
@@ -123,7 +123,8 @@ public final class ClusterNodes {
               }
               if (isNotReady(answered)) {
                 return CompletableFuture.<T>failedFuture(
-                    new Unanswered(ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY.formatted(address)));
+                    new NoResponseException(
+                        ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY.formatted(address)));
               }
               return failure == null
                   ? CompletableFuture.completedFuture(answer.cast(answered))

@@ -35,7 +35,7 @@ public final class RequestRetrier {
 
   /**
    * Asks one broker after the other. Use it only for requests that are safe to repeat. Fails with
-   * {@link Unanswered} when no broker answers.
+   * {@link NoResponseException} when no broker answers.
    *
    * @param attemptTimeout time limit for each attempt
    * @param isFinal whether an answer is final; when the time is up, the last answer is returned
@@ -58,8 +58,9 @@ public final class RequestRetrier {
   }
 
   private Throwable withTimeoutDetails(Throwable failure) {
-    return failure instanceof Unanswered silence && silence.error() == ErrorCode.REQUEST_TIMED_OUT
-        ? new Unanswered(
+    return failure instanceof NoResponseException silence
+            && silence.error() == ErrorCode.REQUEST_TIMED_OUT
+        ? new NoResponseException(
             ErrorCode.REQUEST_TIMED_OUT,
             "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
                 .formatted(limit, nodes.bootstrap()))
@@ -68,7 +69,7 @@ public final class RequestRetrier {
 
   /**
    * Repeats the request until it has a final answer, or fails with something other than {@link
-   * Unanswered}.
+   * NoResponseException}.
    *
    * @param attempt receives its time limit
    */
@@ -85,7 +86,9 @@ public final class RequestRetrier {
         .<CompletionStage<T>>handle(
             (answer, failure) -> {
               boolean isDone =
-                  failure == null ? isFinal.test(answer) : !(cause(failure) instanceof Unanswered);
+                  failure == null
+                      ? isFinal.test(answer)
+                      : !(cause(failure) instanceof NoResponseException);
               boolean isLate = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PAUSE_MS) >= until;
               if (!isDone && !isLate) {
                 return CompletableFuture.supplyAsync(() -> null, LATER)
@@ -104,13 +107,13 @@ public final class RequestRetrier {
         : failure;
   }
 
-  /** Passes other failures on, but converts {@link Unanswered} for the caller. */
+  /** Passes other failures on, but converts {@link NoResponseException} for the caller. */
   public static <T> CompletionStage<T> orFail(
-      CompletionStage<T> stage, Function<Unanswered, RuntimeException> failure) {
+      CompletionStage<T> stage, Function<NoResponseException, RuntimeException> failure) {
     return stage.exceptionallyCompose(
         thrown ->
             CompletableFuture.failedFuture(
-                cause(thrown) instanceof Unanswered silence
+                cause(thrown) instanceof NoResponseException silence
                     ? failure.apply(silence)
                     : cause(thrown)));
   }

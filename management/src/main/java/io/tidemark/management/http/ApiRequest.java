@@ -17,7 +17,7 @@ record ApiRequest(Tidemark node, Caller caller, Map<String, String> parameters) 
 
   void require(Access access) {
     if (!may(access)) {
-      throw new Refusal(
+      throw new HttpException(
           StatusCodes.FORBIDDEN,
           "'%s' is not authorized for: %s; add an ACL".formatted(caller.user(), access));
     }
@@ -44,14 +44,14 @@ record ApiRequest(Tidemark node, Caller caller, Map<String, String> parameters) 
     require(Access.topic(operation, text("topic")));
     Topic topic = node.broker().image().topicsByName().get(text("topic"));
     if (topic == null) {
-      throw new Refusal(
+      throw new HttpException(
           StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(text("topic")));
     }
     return new TopicPartition(topic.name(), (int) number("partition", topic.partitions() - 1));
   }
 
-  Refusal wrong(String name, String allowed) {
-    return new Refusal(
+  HttpException wrong(String name, String allowed) {
+    return new HttpException(
         StatusCodes.BAD_REQUEST, "%s = '%s'; allowed: %s".formatted(name, text(name), allowed));
   }
 }

@@ -62,7 +62,7 @@ public final class DashboardRoutes {
 
   public static Route refuseAll(String reason) {
     return Directives.pathPrefix(
-        ROOT, () -> Directives.complete(failure(new Refusal(StatusCodes.FORBIDDEN, reason))));
+        ROOT, () -> Directives.complete(failure(new HttpException(StatusCodes.FORBIDDEN, reason))));
   }
 
   private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
@@ -108,7 +108,7 @@ public final class DashboardRoutes {
 
   private CompletionStage<?> change(String call, ApiRequest apiRequest) {
     if (readOnly) {
-      throw new Refusal(
+      throw new HttpException(
           StatusCodes.FORBIDDEN,
           "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
     }
@@ -126,15 +126,15 @@ public final class DashboardRoutes {
     return ClusterWatch.get(system).snapshot();
   }
 
-  private static Refusal unknown(String call) {
-    return new Refusal(
+  private static HttpException unknown(String call) {
+    return new HttpException(
         StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/dashboard.md");
   }
 
   private static HttpResponse failure(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     StatusCode status =
-        cause instanceof Refusal refusal ? refusal.status() : StatusCodes.SERVICE_UNAVAILABLE;
+        cause instanceof HttpException refusal ? refusal.status() : StatusCodes.SERVICE_UNAVAILABLE;
     return json(
         status, Map.of("error", Objects.requireNonNullElse(cause.getMessage(), cause.toString())));
   }

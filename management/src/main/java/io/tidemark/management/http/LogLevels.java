@@ -36,7 +36,7 @@ final class LogLevels {
   private static void requireLogback() {
     String backend = LoggerFactory.getILoggerFactory().getClass().getName();
     if (!backend.startsWith("ch.qos.logback.")) {
-      throw new Refusal(
+      throw new HttpException(
           StatusCodes.NOT_IMPLEMENTED,
           "Log levels need Logback, but this process logs with " + backend);
     }

@@ -51,7 +51,7 @@ final class RecordSearch {
   static CompletionStage<Found> run(ApiRequest apiRequest, ActorSystem<?> system) {
     TopicPartition at = apiRequest.partition(Operation.READ);
     if (!SEARCHES.tryAcquire()) {
-      throw new Refusal(
+      throw new HttpException(
           StatusCodes.TOO_MANY_REQUESTS, "Too many searches run on this node; try again");
     }
     return apiRequest

@@ -24,7 +24,7 @@ final class Repairs {
     return answer.thenApply(
         response -> {
           if (response instanceof ControllerResponse.Failed failed) {
-            throw new Refusal(StatusCodes.CONFLICT, failed.message());
+            throw new HttpException(StatusCodes.CONFLICT, failed.message());
           }
           return Map.of("done", true);
         });

@@ -62,7 +62,7 @@ final class Tables {
             .findAny()
             .orElseThrow(
                 () ->
-                    new Refusal(
+                    new HttpException(
                         StatusCodes.NOT_FOUND,
                         "Group '%s' does not exist, or its coordinator does not answer"
                             .formatted(id)));

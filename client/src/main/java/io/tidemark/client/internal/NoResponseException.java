@@ -3,10 +3,10 @@ package io.tidemark.client.internal;
 import io.tidemark.common.ErrorCode;
 
 /** No answer arrived in time, so the result of the request is unknown. */
-public final class Unanswered extends RuntimeException {
+public final class NoResponseException extends RuntimeException {
   private final ErrorCode error;
 
-  Unanswered(ErrorCode error, String message) {
+  NoResponseException(ErrorCode error, String message) {
     super(message);
     this.error = error;
   }

@@ -3,13 +3,13 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /** A partition cannot be read, or a call did not finish within its time limit. */
-public final class ReadFailure extends TidemarkException {
+public final class ReadException extends TidemarkException {
 
-  ReadFailure(ErrorCode error, String topic, int partition) {
+  ReadException(ErrorCode error, String topic, int partition) {
     this(error, topic, partition, "see the log of the partition's leader for the reason");
   }
 
-  ReadFailure(ErrorCode error, String topic, int partition, String reason) {
+  ReadException(ErrorCode error, String topic, int partition, String reason) {
     super(error, "%s: %s-%d cannot be read: %s".formatted(error, topic, partition, reason));
   }
 }

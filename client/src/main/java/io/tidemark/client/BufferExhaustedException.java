@@ -6,8 +6,8 @@ import io.tidemark.common.ErrorCode;
  * The producer's buffer is full of unacknowledged records, so this record was not sent. Send more
  * slowly, or use {@link Producer#flow}, which waits for space.
  */
-public final class BufferExhausted extends ProducerFailure {
-  BufferExhausted(String topic, int partition, long limit) {
+public final class BufferExhaustedException extends ProducerException {
+  BufferExhaustedException(String topic, int partition, long limit) {
     super(
         ErrorCode.REQUEST_TIMED_OUT,
         topic,

@@ -3,13 +3,14 @@ package io.tidemark.serialization;
 import java.util.Locale;
 
 /** A key or value cannot be serialized, or its bytes cannot be deserialized. */
-public final class SerializationFailure extends RuntimeException {
+public final class SerializationException extends RuntimeException {
   private final RecordPart part;
   private final String topic;
   private final int partition;
   private final long offset;
 
-  SerializationFailure(RecordPart part, String topic, int partition, long offset, Exception cause) {
+  SerializationException(
+      RecordPart part, String topic, int partition, long offset, Exception cause) {
     super(
         "the %s of a record %s cannot be %s: %s"
             .formatted(

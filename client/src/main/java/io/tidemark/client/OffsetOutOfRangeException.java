@@ -3,10 +3,10 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /** The log does not have the requested offset, or no longer has it. */
-public final class OffsetOutOfRange extends TidemarkException {
+public final class OffsetOutOfRangeException extends TidemarkException {
   private final long offset;
 
-  OffsetOutOfRange(String topic, int partition, long offset) {
+  OffsetOutOfRangeException(String topic, int partition, long offset) {
     super(
         ErrorCode.OFFSET_OUT_OF_RANGE,
         "%s-%d has no offset %d; find the available range with earliest() and latest(), and continue there"

@@ -3,13 +3,13 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /** A record was not acknowledged, and the producer no longer tries. */
-public sealed class ProducerFailure extends TidemarkException permits BufferExhausted {
+public sealed class ProducerException extends TidemarkException permits BufferExhaustedException {
 
   private final String topic;
   private final int partition;
   private final boolean mayBeWritten;
 
-  ProducerFailure(
+  ProducerException(
       ErrorCode error, String topic, int partition, boolean mayBeWritten, String reason) {
     super(
         error,

@@ -3,9 +3,9 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /** A request to a consumer group has failed. */
-public final class GroupFailure extends TidemarkException {
+public final class GroupException extends TidemarkException {
 
-  GroupFailure(ErrorCode error, String groupId, String reason) {
+  GroupException(ErrorCode error, String groupId, String reason) {
     super(error, "%s: consumer group '%s': %s".formatted(error, groupId, reason));
   }
 }

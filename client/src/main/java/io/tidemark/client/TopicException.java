@@ -3,11 +3,11 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /** A request about a topic or the cluster failed. */
-public final class TopicFailure extends TidemarkException {
+public final class TopicException extends TidemarkException {
 
   static final String NOT_AUTHORIZED = "this client is not authorized for the topic; add an ACL";
 
-  TopicFailure(ErrorCode error, String topic, String reason) {
+  TopicException(ErrorCode error, String topic, String reason) {
     super(error, text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
   }
 

@@ -6,12 +6,12 @@ import io.tidemark.client.core.ReaderEffect;
  * An unclean leader election removed records that had been read (KIP-320). From some offset on, the
  * partition now has different records.
  */
-public final class LogTruncated extends RuntimeException {
+public final class LogTruncationException extends RuntimeException {
   private final long offset;
   private final long divergesAt;
   private final int lastEpoch;
 
-  LogTruncated(TopicPartition partition, ReaderEffect.Truncated found) {
+  LogTruncationException(TopicPartition partition, ReaderEffect.Truncated found) {
     super(
         "%s was read up to offset %d, but an unclean leader election has replaced its records from offset %d on"
             .formatted(partition, found.offset(), found.divergesAt()));

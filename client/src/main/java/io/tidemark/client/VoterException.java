@@ -3,9 +3,9 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /** The voters of the controller quorum were not changed. */
-public final class VoterFailure extends TidemarkException {
+public final class VoterException extends TidemarkException {
 
-  VoterFailure(ErrorCode error, int brokerId, String reason) {
+  VoterException(ErrorCode error, int brokerId, String reason) {
     super(error, "%s: voter %d: %s".formatted(error, brokerId, reason));
   }
 }

@@ -3,10 +3,10 @@ package io.tidemark.management.http;
 import akka.http.javadsl.model.StatusCode;
 
 /** A request that is not carried out. The message says why, and what to do. */
-final class Refusal extends RuntimeException {
+final class HttpException extends RuntimeException {
   private final transient StatusCode status;
 
-  Refusal(StatusCode status, String message) {
+  HttpException(StatusCode status, String message) {
     super(message);
     this.status = status;
   }
