@@ -27,7 +27,8 @@ class ConfigurationDocTest {
   private static final List<String> REFERENCES =
       List.of(
           "persistence/src/main/resources/reference.conf",
-          "replication-actors/src/main/resources/reference.conf",
+          "protocol/src/main/resources/reference.conf",
+          "client/src/main/resources/reference.conf",
           "cluster-config/src/main/resources/reference.conf",
           "entities/src/main/resources/reference.conf",
           "kafka-protocol/src/main/resources/reference.conf",
