@@ -10,21 +10,27 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.fasterxml.jackson.core.JsonParseException;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.wire.ControlMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 class SerializersTest {
-  private static final ActorTestKit KIT = ActorTestKit.create();
+  private static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseMap(
+              Map.of("tidemark.control-messages.test", SerializersTest.class.getName())));
 
   record Order(String customer, Instant at, Optional<String> note) {}
 
   /** Bound to Jackson by this module's own configuration. */
+  @ControlMessage.Name("wish")
   record Wish(String text) implements ControlMessage {}
 
   @AfterAll

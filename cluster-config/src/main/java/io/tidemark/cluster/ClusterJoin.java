@@ -36,12 +36,14 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
   sealed interface Command {}
 
   /** Asks a node in which cluster it is. */
+  @ControlMessage.Name("join-ask")
   record Ask(ActorRef<Answer> replyTo) implements Command, ControlMessage {}
 
   /**
    * @param address {@code host:port} of the node that answers
    * @param oldest the oldest member of its cluster, null for none
    */
+  @ControlMessage.Name("join-answer")
   record Answer(String address, boolean joined, String oldest) implements Command, ControlMessage {}
 
   private record Tick() implements Command {}

@@ -23,6 +23,7 @@ public sealed interface BrokerMessage {
    *
    * @param topic null to get only the brokers
    */
+  @ControlMessage.Name("describe-topic")
   record DescribeTopic(String topic, ActorRef<TopicDescribed> replyTo)
       implements BrokerMessage, ControlMessage {}
 
@@ -35,6 +36,7 @@ public sealed interface BrokerMessage {
    * @param brokers addresses of the registered brokers, by ID
    * @param unfenced IDs of the brokers that are available
    */
+  @ControlMessage.Name("topic-described")
   record TopicDescribed(
       ErrorCode error,
       String topic,
@@ -61,6 +63,7 @@ public sealed interface BrokerMessage {
    *
    * @param after last name in the previous answer; empty for the first request
    */
+  @ControlMessage.Name("list-topics")
   record ListTopics(String after, ActorRef<TopicsListed> replyTo)
       implements BrokerMessage, ControlMessage {}
 
@@ -69,16 +72,19 @@ public sealed interface BrokerMessage {
    *     it
    * @param topics topic IDs by name, at most {@link #MAX_TOPICS}; empty when there are no more
    */
+  @ControlMessage.Name("topics-listed")
   record TopicsListed(ErrorCode error, Map<String, UUID> topics) implements ControlMessage {
     /** Limits the size of the answer, because a name can have 249 characters. */
     public static final int MAX_TOPICS = 1_000;
   }
 
   /** Finds a replica through sharding; the replica answers to {@code replyTo}. */
+  @ControlMessage.Name("find-replica")
   record FindReplica(PartitionId partition, int brokerId, ActorRef<ReplicaMessage.Located> replyTo)
       implements BrokerMessage, ControlMessage {}
 
   /** Requests the state of one of this broker's replicas. */
+  @ControlMessage.Name("describe-replica")
   record DescribeReplica(PartitionId partition, ActorRef<ReplicaMessage.Described> replyTo)
       implements BrokerMessage, ControlMessage {}
 
@@ -88,6 +94,7 @@ public sealed interface BrokerMessage {
    *
    * @param requestId returned with the answer
    */
+  @ControlMessage.Name("ask-controller")
   record AskController(
       long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
       implements BrokerMessage, ControlMessage {}
@@ -97,10 +104,12 @@ public sealed interface BrokerMessage {
    *
    * @param requestId returned with the answer
    */
+  @ControlMessage.Name("ask-group")
   record AskGroup(long requestId, GroupRequest request, ActorRef<GroupAnswered> replyTo)
       implements BrokerMessage, ControlMessage {}
 
   /** The answer of a group coordinator. */
+  @ControlMessage.Name("group-answered")
   record GroupAnswered(long requestId, GroupResponse response) implements ControlMessage {}
 
   /**
@@ -108,6 +117,7 @@ public sealed interface BrokerMessage {
    *
    * @param clockMs the controller's clock in ms since the epoch; 0 when it is not included
    */
+  @ControlMessage.Name("controller-answered")
   record ControllerAnswered(long requestId, ControllerResponse response, long clockMs)
       implements ControlMessage {
     public ControllerAnswered(long requestId, ControllerResponse response) {

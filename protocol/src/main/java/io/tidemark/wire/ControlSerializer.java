@@ -20,7 +20,8 @@ import java.io.IOException;
 import java.io.NotSerializableException;
 
 /**
- * Encodes control messages as CBOR. Unknown fields of a later release are skipped.
+ * Encodes control messages as CBOR, with their fixed names as manifests. Unknown fields of a later
+ * release are skipped.
  *
  * <p>It does not use Akka's Jackson serializer. That one needs Jackson's Scala module, which only
  * works with one minor version of Jackson, and applications may use another one.
@@ -30,11 +31,11 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   private record EncodedAsk(String manifest, byte[] bytes) {}
 
-  private final ClassLoader loader;
+  private final ControlNames names;
   private final ObjectMapper mapper;
 
   public ControlSerializer(ExtendedActorSystem system) {
-    this.loader = system.dynamicAccess().classLoader();
+    this.names = ControlNames.of(system.settings().config(), system.dynamicAccess().classLoader());
     this.mapper =
         CBORMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -105,7 +106,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   @Override
   public String manifest(Object message) {
-    return message.getClass().getName();
+    return names.nameOf(message.getClass());
   }
 
   @Override
@@ -123,24 +124,16 @@ public final class ControlSerializer extends SerializerWithStringManifest {
    */
   @Override
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
+    Class<?> type = names.typeOf(manifest);
+    if (type == null) {
+      throw failure(
+          manifest + " is an unknown message type; a later release may have sent it", null);
+    }
     try {
-      return mapper.readValue(bytes, typeOf(manifest));
+      return mapper.readValue(bytes, type);
     } catch (IOException e) {
       throw failure(manifest + " is unreadable: " + e.getMessage(), e);
     }
-  }
-
-  /** Accepts only classes of control messages, because the sender chooses the class. */
-  private Class<?> typeOf(String manifest) throws NotSerializableException {
-    try {
-      Class<?> type = Class.forName(manifest, false, loader);
-      if (ControlMessage.class.isAssignableFrom(type)) {
-        return type;
-      }
-    } catch (ClassNotFoundException e) {
-      throw failure(manifest + " is an unknown message type; a later release may have sent it", e);
-    }
-    throw failure(manifest + " is not a control message", null);
   }
 
   private static NotSerializableException failure(String message, Exception cause) {

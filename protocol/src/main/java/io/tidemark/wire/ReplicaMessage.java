@@ -31,15 +31,18 @@ public sealed interface ReplicaMessage {
   /**
    * Asks for a replica's ref. It goes through sharding once; later messages use the ref directly.
    */
+  @ControlMessage.Name("replica-locate")
   record Locate(ActorRef<Located> replyTo) implements ReplicaMessage, ControlMessage {}
 
   /**
    * @param dataPort the port for data connections on its node; 0 for none
    */
+  @ControlMessage.Name("replica-located")
   record Located(
       PartitionId partition, int brokerId, ActorRef<ReplicaMessage> replica, int dataPort)
       implements ReplicaMessage, ControlMessage {}
 
+  @ControlMessage.Name("replica-describe")
   record Describe(ActorRef<Described> replyTo) implements ReplicaMessage, ControlMessage {}
 
   /**
@@ -53,6 +56,7 @@ public sealed interface ReplicaMessage {
    * @param failure why the replica is offline; null when its log works
    * @param bytes size of its records
    */
+  @ControlMessage.Name("replica-described")
   record Described(
       PartitionId partition,
       int brokerId,
@@ -78,27 +82,35 @@ public sealed interface ReplicaMessage {
    * An {@link Ask} from one member of the quorum to another. A member of another cluster ignores
    * it, so that the metadata logs of two clusters never mix (as with the cluster ID in KIP-595).
    */
+  @ControlMessage.Name("quorum-ask")
   record QuorumAsk(UUID clusterId, Ask ask) implements ReplicaMessage, ControlMessage {}
 
+  @ControlMessage.Name("vote")
   record Vote(QuorumMessage.VoteRequest request, ActorRef<VoteReply> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
+  @ControlMessage.Name("vote-reply")
   record VoteReply(QuorumMessage.VoteResponse response) implements ReplicaMessage, ControlMessage {}
 
+  @ControlMessage.Name("begin-quorum-epoch")
   record Begin(QuorumMessage.BeginQuorumEpoch message) implements ReplicaMessage, ControlMessage {}
 
+  @ControlMessage.Name("end-quorum-epoch")
   record End(QuorumMessage.EndQuorumEpoch message) implements ReplicaMessage, ControlMessage {}
 
+  @ControlMessage.Name("hello")
   record Hello(QuorumMessage.HelloRequest request, ActorRef<HelloReply> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
   /**
    * @param clusterId of the answering node's directory; null before its first registration
    */
+  @ControlMessage.Name("hello-reply")
   record HelloReply(QuorumMessage.HelloResponse response, @OptionalField UUID clusterId)
       implements ReplicaMessage, ControlMessage {}
 
   /** A request to the active controller. Other nodes answer NOT_CONTROLLER. */
+  @ControlMessage.Name("controller-ask")
   record ControllerAsk(
       long requestId, ControllerRequest request, ActorRef<BrokerMessage.ControllerAnswered> replyTo)
       implements ReplicaMessage, ControlMessage {}

@@ -1,8 +1,6 @@
 package io.tidemark.wire;
 
-import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
@@ -14,7 +12,6 @@ import io.tidemark.protocol.FetchResponse.Diverging;
 import io.tidemark.protocol.FetchSnapshotRequest;
 import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
-import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
@@ -35,10 +32,6 @@ import java.util.UUID;
  * follow unchanged.
  */
 final class WireFormat {
-  // Each call of values() would copy its array.
-  private static final IsolationLevel[] ISOLATION_LEVELS = IsolationLevel.values();
-  private static final Acks[] ACKS = Acks.values();
-
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private WireFormat() {}
@@ -55,7 +48,7 @@ final class WireFormat {
     out.putInt(r.lastFetchedEpoch()).putLong(r.logStartOffset()).putInt(r.maxBytes());
     out.putLong(r.highWatermark());
     put(out, r.rack());
-    out.put((byte) r.isolation().ordinal());
+    out.put(EnumCodes.of(r.isolation()));
   }
 
   static FetchRequest fetchRequest(ByteBuffer in) {
@@ -77,12 +70,8 @@ final class WireFormat {
         in.getInt(),
         in.getLong(),
         text(in),
-        isolation(in),
+        EnumCodes.isolation(in.get()),
         false);
-  }
-
-  private static IsolationLevel isolation(ByteBuffer in) {
-    return ISOLATION_LEVELS[in.get()];
   }
 
   static void put(ByteBuffer out, FetchResponse r) {
@@ -121,7 +110,7 @@ final class WireFormat {
 
   static void put(ByteBuffer out, ProduceRequest r) {
     put(out, r.partition());
-    out.putInt(r.leaderEpoch()).put((byte) r.acks().ordinal());
+    out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.acks()));
     TransactionalProducer producer = r.transaction();
     out.put((byte) (producer == null ? 0 : 1));
     if (producer != null) {
@@ -135,7 +124,7 @@ final class WireFormat {
     return new ProduceRequest(
         partition(in),
         in.getInt(),
-        ACKS[in.get()],
+        EnumCodes.acks(in.get()),
         NOTHING,
         in.get() == 0
             ? null
@@ -214,13 +203,17 @@ final class WireFormat {
 
   static void put(ByteBuffer out, ListOffsetsRequest r) {
     put(out, r.partition());
-    out.putInt(r.leaderEpoch()).put((byte) r.position().ordinal()).putLong(r.timestamp());
-    out.put((byte) r.isolation().ordinal());
+    out.putInt(r.leaderEpoch()).put(EnumCodes.of(r.position())).putLong(r.timestamp());
+    out.put(EnumCodes.of(r.isolation()));
   }
 
   static ListOffsetsRequest listOffsetsRequest(ByteBuffer in) {
     return new ListOffsetsRequest(
-        partition(in), in.getInt(), Position.values()[in.get()], in.getLong(), isolation(in));
+        partition(in),
+        in.getInt(),
+        EnumCodes.position(in.get()),
+        in.getLong(),
+        EnumCodes.isolation(in.get()));
   }
 
   static void put(ByteBuffer out, ListOffsetsResponse r) {

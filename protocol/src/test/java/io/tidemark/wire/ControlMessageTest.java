@@ -13,6 +13,33 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ControlMessageTest {
+  private interface Nameless {
+    record Ping() implements ControlMessage {}
+  }
+
+  private interface Clashing {
+    @ControlMessage.Name("vote")
+    record Ballot() implements ControlMessage {}
+  }
+
+  @Test
+  void a_message_without_a_name_is_refused() {
+    assertThrows(IllegalArgumentException.class, () -> new ControlNames(List.of(Nameless.class)));
+  }
+
+  @Test
+  void two_messages_with_the_same_name_are_refused() {
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> new ControlNames(List.of(ReplicaMessage.class, Clashing.class)));
+  }
+
+  @Test
+  void a_message_of_an_unlisted_class_cannot_be_sent() {
+    ControlNames names = new ControlNames(List.of(ReplicaMessage.class));
+
+    assertThrows(IllegalArgumentException.class, () -> names.nameOf(Clashing.Ballot.class));
+  }
 
   @Test
   void only_control_messages_are_deserialized_from_a_peer() {
@@ -21,7 +48,8 @@ class ControlMessageTest {
       ControlSerializer serializer =
           new ControlSerializer((ExtendedActorSystem) Adapter.toClassic(kit.system()));
       byte[] empty = {(byte) 0xbf, (byte) 0xff};
-      for (String manifest : List.of("java.util.HashMap", "io.tidemark.wire.OfALaterRelease")) {
+      for (String manifest :
+          List.of("java.util.HashMap", "of-a-later-release", GroupAnswered.class.getName())) {
         assertThrows(
             NotSerializableException.class, () -> serializer.fromBinary(empty, manifest), manifest);
       }

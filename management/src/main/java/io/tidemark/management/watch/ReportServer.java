@@ -37,8 +37,10 @@ final class ReportServer extends AbstractActor {
   private static final long CLOCK_ERROR_MS = ANSWER.toMillis();
 
   /** Requests a part. From 0, it requests a new report. */
+  @ControlMessage.Name("report-read")
   record Read(long report, int from) implements ControlMessage {}
 
+  @ControlMessage.Name("report-part")
   record Part(long report, int totalBytes, byte[] bytes, long clockMs) implements ControlMessage {}
 
   private record ReportEncoded(byte[] bytes) {}
