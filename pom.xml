@@ -42,6 +42,8 @@
     <!-- For tests, which last seconds: the second compiler would take more time than it saves.
          The other options speed up each JVM's start; only Linux knows the last one. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</argLine>
+    <!-- The name of a published jar on the module path. Each such module sets its own. -->
+    <module.name>io.tidemark.unpublished</module.name>
     <!-- Test classes that run at a time, each in a JVM of its own. -->
     <forkCount>3</forkCount>
     <!-- Tests with many processes; see the profiles. -->
@@ -79,6 +81,7 @@
     <scalatest.version>3.2.16</scalatest.version>
     <junit.version>5.10.2</junit.version>
     <jqwik.version>1.8.5</jqwik.version>
+    <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.3.0</archunit.version>
     <surefire.version>3.2.5</surefire.version>
   </properties>
@@ -424,6 +427,12 @@
       <artifactId>jqwik</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <version>${awaitility.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -471,6 +480,18 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.1</version>
+        <executions>
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <archive>
+                <manifestEntries>
+                  <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+                </manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -534,6 +555,32 @@
       <properties>
         <excludedGroups/>
       </properties>
+    </profile>
+    <profile>
+      <!-- Writes each module's target/site/jacoco. The agent is put in front of the property argLine. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.13</version>
+            <configuration>
+              <includes>
+                <include>io/tidemark/**</include>
+              </includes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

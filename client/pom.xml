@@ -11,6 +11,10 @@
   <artifactId>tidemark-client</artifactId>
   <description>Producers, consumers, transactions and administration</description>
 
+  <properties>
+    <module.name>io.tidemark.client</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

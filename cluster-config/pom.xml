@@ -12,6 +12,7 @@
   <description>Nodes in an application: the Tidemark extension, sharding and settings</description>
 
   <properties>
+    <module.name>io.tidemark.cluster</module.name>
     <!-- They wait for elections, time-outs and processes more than they work. -->
     <forkCount>4</forkCount>
     <!-- The longest class, ClusterTest, starts early. -->

@@ -12,6 +12,7 @@
   <description>Fail-over of Akka's sharded entities and cluster singletons, decided by Tidemark's controller quorum</description>
 
   <properties>
+    <module.name>io.tidemark.entities</module.name>
     <!-- Another module is built at the same time, and each JVM must load Akka. -->
     <forkCount>1</forkCount>
   </properties>

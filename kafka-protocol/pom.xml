@@ -12,6 +12,7 @@
   <description>A port for Kafka's clients</description>
 
   <properties>
+    <module.name>io.tidemark.kafka</module.name>
     <!-- Another module is built at the same time, and each JVM must load Akka. -->
     <forkCount>2</forkCount>
   </properties>

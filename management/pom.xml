@@ -12,6 +12,7 @@
   <description>Metrics, health checks, a dashboard and tracing</description>
 
   <properties>
+    <module.name>io.tidemark.management</module.name>
     <!-- Another module is built at the same time, and each JVM must load Akka. -->
     <forkCount>1</forkCount>
   </properties>

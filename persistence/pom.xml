@@ -11,6 +11,10 @@
   <artifactId>tidemark-persistence</artifactId>
   <description>The disk: record batches, the event-sourced log and the Akka Persistence plugin</description>
 
+  <properties>
+    <module.name>io.tidemark.persistence</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.typesafe.akka</groupId>

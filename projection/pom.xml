@@ -12,6 +12,7 @@
   <description>Tidemark's partitions as a source of Akka Projections</description>
 
   <properties>
+    <module.name>io.tidemark.projection</module.name>
     <!-- Another module is built at the same time, and each JVM must load Akka. -->
     <forkCount>1</forkCount>
   </properties>

@@ -11,6 +11,10 @@
   <artifactId>tidemark-protocol</artifactId>
   <description>What clients and nodes share: requests, their formats, connections and security</description>
 
+  <properties>
+    <module.name>io.tidemark.protocol</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

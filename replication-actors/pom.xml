@@ -11,6 +11,10 @@
   <artifactId>tidemark-replication-actors</artifactId>
   <description>The server: partition replicas, the controller quorum and coordinators</description>
 
+  <properties>
+    <module.name>io.tidemark.replication</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

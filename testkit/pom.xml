@@ -12,6 +12,7 @@
   <description>Tidemark in the JVM of an application's tests</description>
 
   <properties>
+    <module.name>io.tidemark.testkit</module.name>
     <!-- Another module is built at the same time, and each JVM must load Akka. -->
     <forkCount>2</forkCount>
   </properties>

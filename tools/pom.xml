@@ -12,6 +12,7 @@
   <description>The command line: node, status, demo, log and quorum</description>
 
   <properties>
+    <module.name>io.tidemark.tools</module.name>
     <forkCount>2</forkCount>
   </properties>
 

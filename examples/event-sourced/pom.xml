@@ -12,6 +12,11 @@
   <artifactId>example-event-sourced</artifactId>
   <description>An application's own persistent actor on the journal and the snapshot store</description>
 
+  <properties>
+    <!-- It is never published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -12,6 +12,11 @@
   <artifactId>example-orders</artifactId>
   <description>A service on three nodes that takes orders and shares out their receipts</description>
 
+  <properties>
+    <!-- It is never published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -12,6 +12,11 @@
   <artifactId>example-projection</artifactId>
   <description>A read model in a database that counts each record of a topic once</description>
 
+  <properties>
+    <!-- It is never published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

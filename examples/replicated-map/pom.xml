@@ -12,6 +12,11 @@
   <artifactId>example-replicated-map</artifactId>
   <description>A map with a copy on every node, fed by one partition</description>
 
+  <properties>
+    <!-- It is never published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
