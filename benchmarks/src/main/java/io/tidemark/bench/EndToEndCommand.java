@@ -7,7 +7,6 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.ClusterNodes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -75,7 +74,7 @@ final class EndToEndCommand implements Callable<Integer> {
     ActorSystem<?> system = bench.processes().system();
     TidemarkClient client =
         asNode
-            ? new TidemarkClient(system, new ClusterNodes(system, bench.nodes().addresses()))
+            ? TidemarkClient.connectByRemoting(system, bench.nodes().addresses())
             : bench.client();
     List<CompletionStage<Done>> streams = readAlong(client, system, read);
     Tally written = new Tally(load.partitions());

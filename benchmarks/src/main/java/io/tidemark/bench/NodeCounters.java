@@ -2,7 +2,7 @@ package io.tidemark.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.journal.metrics.StorageMetrics;
+import io.tidemark.common.StorageMetrics;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

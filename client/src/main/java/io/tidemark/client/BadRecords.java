@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.Acks;
-import io.tidemark.record.Header;
+import io.tidemark.common.Header;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** A request to a consumer group has failed. */
 public final class GroupException extends TidemarkException {

@@ -1,18 +1,21 @@
 package io.tidemark.client;
 
 import io.tidemark.client.core.ReaderEffect;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /**
  * An unclean leader election removed records that had been read (KIP-320). From some offset on, the
  * partition now has different records.
  */
-public final class LogTruncationException extends RuntimeException {
+public final class LogTruncationException extends TidemarkException {
   private final long offset;
   private final long divergesAt;
   private final int lastEpoch;
 
   LogTruncationException(TopicPartition partition, ReaderEffect.Truncated found) {
     super(
+        ErrorCode.OFFSET_OUT_OF_RANGE,
         "%s was read up to offset %d, but an unclean leader election has replaced its records from offset %d on"
             .formatted(partition, found.offset(), found.divergesAt()));
     this.offset = found.offset();

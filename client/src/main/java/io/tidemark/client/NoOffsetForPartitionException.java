@@ -1,12 +1,16 @@
 package io.tidemark.client;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
+
 /**
  * The group has no committed offset for a partition, and {@code offset-reset} tells the consumer to
  * fail in that case.
  */
-public final class NoOffsetForPartitionException extends RuntimeException {
+public final class NoOffsetForPartitionException extends TidemarkException {
   NoOffsetForPartitionException(TopicPartition partition) {
     super(
+        ErrorCode.OFFSET_OUT_OF_RANGE,
         "the group has no committed offset for %s; commit one, or set offset-reset to earliest or latest"
             .formatted(partition));
   }

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** The log does not have the requested offset, or no longer has it. */
 public final class OffsetOutOfRangeException extends TidemarkException {

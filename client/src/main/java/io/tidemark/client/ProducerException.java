@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** A record was not acknowledged, and the producer no longer tries. */
 public sealed class ProducerException extends TidemarkException permits BufferExhaustedException {

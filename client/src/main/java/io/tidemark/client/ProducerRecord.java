@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.record.Header;
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

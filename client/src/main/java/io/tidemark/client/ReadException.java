@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** A partition cannot be read, or a call did not finish within its time limit. */
 public final class ReadException extends TidemarkException {

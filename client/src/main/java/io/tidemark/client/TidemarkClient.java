@@ -57,9 +57,9 @@ public final class TidemarkClient {
   private final Spawner spawner;
   private final Set<Producer<?, ?>> producers = ConcurrentHashMap.newKeySet();
 
-  public TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
+  private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
     Config config = Objects.requireNonNull(system, "system").settings().config();
-    Objects.requireNonNull(nodes, "nodes");
+
     checkSettings(config);
     // If data channels cannot start, fail here and not in an actor at its first message.
     DataChannels.get(system);
@@ -88,6 +88,17 @@ public final class TidemarkClient {
       }
     }
     return new TidemarkClient(system, new ClusterNodes(new ClientPortTransport(system), bootstrap));
+  }
+
+  /**
+   * Creates a client in an actor system that is trusted like a node, such as a member of the Akka
+   * cluster. It reaches the brokers through remoting. Other systems use {@link #connect}.
+   *
+   * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
+   * @throws IllegalArgumentException when there is no address, or a setting is wrong
+   */
+  public static TidemarkClient connectByRemoting(ActorSystem<?> system, List<String> bootstrap) {
+    return new TidemarkClient(system, new ClusterNodes(system, bootstrap));
   }
 
   /**
@@ -214,7 +225,7 @@ public final class TidemarkClient {
         .thenApply(actor -> new PartitionReader(setup, timeout, actor));
   }
 
-  public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
+  <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
     return spawner.spawn(behavior);
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** A request about a topic or the cluster failed. */
 public final class TopicException extends TidemarkException {

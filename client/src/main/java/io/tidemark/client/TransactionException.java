@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /**
  * A transaction was refused or got no answer. After {@code PRODUCER_FENCED} all further

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** The voters of the controller quorum were not changed. */
 public final class VoterException extends TidemarkException {

@@ -1,9 +1,11 @@
 package io.tidemark.serialization;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 import java.util.Locale;
 
 /** A key or value cannot be serialized, or its bytes cannot be deserialized. */
-public final class SerializationException extends RuntimeException {
+public final class SerializationException extends TidemarkException {
   private final RecordPart part;
   private final String topic;
   private final int partition;
@@ -12,6 +14,7 @@ public final class SerializationException extends RuntimeException {
   SerializationException(
       RecordPart part, String topic, int partition, long offset, Exception cause) {
     super(
+        offset < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.CORRUPT_MESSAGE,
         "the %s of a record %s cannot be %s: %s"
             .formatted(
                 part.name().toLowerCase(Locale.ROOT),

@@ -7,7 +7,6 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
@@ -89,7 +88,7 @@ final class FakeBroker {
   }
 
   TidemarkClient client(ActorSystem<?> system) {
-    return new TidemarkClient(system, new ClusterNodes(system, List.of(address)));
+    return TidemarkClient.connectByRemoting(system, List.of(address));
   }
 
   private Behavior<BrokerMessage> broker(ActorRef<ReplicaMessage> replica) {

@@ -7,7 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.core.ProducerCoreSettings;
 import io.tidemark.common.Acks;
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

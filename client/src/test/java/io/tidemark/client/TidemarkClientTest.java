@@ -82,7 +82,7 @@ class TidemarkClientTest {
   }
 
   private static TidemarkClient clientOf(String... addresses) {
-    return new TidemarkClient(kit.system(), new ClusterNodes(kit.system(), List.of(addresses)));
+    return TidemarkClient.connectByRemoting(kit.system(), List.of(addresses));
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
@@ -417,8 +417,7 @@ class TidemarkClientTest {
   void a_client_whose_actor_system_has_ended_says_so() {
     ActorTestKit ended = ActorTestKit.create("ended", FakeBroker.config(""));
     TidemarkClient late =
-        new TidemarkClient(
-            ended.system(), new ClusterNodes(ended.system(), List.of(broker.address())));
+        TidemarkClient.connectByRemoting(ended.system(), List.of(broker.address()));
     ended.shutdownTestKit();
 
     assertMessageContains(failureOf(IllegalStateException.class, late.reader(TOPIC, 0)), "'ended'");

@@ -20,10 +20,9 @@ import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.channel.Proxies;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.common.StorageException;
 import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
-import io.tidemark.journal.directory.StorageException;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
@@ -177,7 +176,7 @@ public final class Tidemark implements Extension {
             TidemarkNode.create(BrokerNode.create(brokerSetup(lost)), this::controller),
             "tidemark",
             Props.empty());
-    this.client = new TidemarkClient(system, new ClusterNodes(system, List.of(address)));
+    this.client = TidemarkClient.connectByRemoting(system, List.of(address));
     this.broker =
         new LocalBroker(
             system,

@@ -11,7 +11,6 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.common.PartitionState;
 import java.nio.file.Path;
 import java.util.List;
@@ -118,7 +117,7 @@ class ClusterTest {
     CompletableFuture<TopicDescription> described = new CompletableFuture<>();
     ActorSystem<Void> beside = cluster.node(other);
     TidemarkClient client =
-        new TidemarkClient(beside, new ClusterNodes(beside, List.of(cluster.addressOf(other))));
+        TidemarkClient.connectByRemoting(beside, List.of(cluster.addressOf(other)));
     CoordinatedShutdown.get(cluster.node(id))
         .addTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),

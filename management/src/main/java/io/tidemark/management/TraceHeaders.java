@@ -8,7 +8,7 @@ import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
 import io.opentelemetry.context.propagation.TextMapPropagator;
 import io.tidemark.client.ProducerRecord;
-import io.tidemark.record.Header;
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

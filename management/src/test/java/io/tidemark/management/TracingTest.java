@@ -22,7 +22,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.record.Header;
+import io.tidemark.common.Header;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;

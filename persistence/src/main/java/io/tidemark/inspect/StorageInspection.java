@@ -1,5 +1,6 @@
 package io.tidemark.inspect;
 
+import io.tidemark.common.StorageException;
 import io.tidemark.inspect.LogReport.Damaged;
 import io.tidemark.inspect.LogReport.Epoch;
 import io.tidemark.inspect.LogReport.Offsets;
@@ -7,7 +8,6 @@ import io.tidemark.journal.check.Damage;
 import io.tidemark.journal.check.LogCheck;
 import io.tidemark.journal.check.OfflineStorage;
 import io.tidemark.journal.directory.DirectoryIdentity;
-import io.tidemark.journal.directory.StorageException;
 import io.tidemark.journal.snapshot.StoredSnapshot;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogState;

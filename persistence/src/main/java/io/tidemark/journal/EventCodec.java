@@ -28,7 +28,7 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * Converts events to entries and back with Akka's serializers. It stores events without their tags.
  */
-final class EventCodec {
+public final class EventCodec {
   private final ExtendedActorSystem system;
   private final Serialization serialization;
   private final WriteBuffers buffers;
@@ -39,7 +39,7 @@ final class EventCodec {
    */
   private volatile int expectedBytes;
 
-  EventCodec(ExtendedActorSystem system, WriteBuffers buffers) {
+  public EventCodec(ExtendedActorSystem system, WriteBuffers buffers) {
     this.system = system;
     this.serialization = SerializationExtension.get(system);
     this.buffers = buffers;

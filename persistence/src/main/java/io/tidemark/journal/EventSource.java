@@ -20,7 +20,7 @@ import java.util.concurrent.Executor;
  * Streams the events of one persistence ID. It holds one page of events at a time, and reads the
  * next page when that one has been consumed.
  */
-final class EventSource extends GraphStage<SourceShape<EventEnvelope>> {
+public final class EventSource extends GraphStage<SourceShape<EventEnvelope>> {
   private static final int PAGE_EVENTS = 256;
   private static final int PAGE_BYTES = 1 << 20;
 
@@ -41,7 +41,7 @@ final class EventSource extends GraphStage<SourceShape<EventEnvelope>> {
    * Streams the events between two sequence numbers, both included. A live stream waits for new
    * events.
    */
-  EventSource(
+  public EventSource(
       SegmentLog log, EventCodec codec, Executor blocking, long from, long to, boolean live) {
     this.log = log;
     this.codec = codec;

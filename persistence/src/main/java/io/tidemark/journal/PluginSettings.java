@@ -2,10 +2,15 @@ package io.tidemark.journal;
 
 import com.typesafe.config.Config;
 import io.tidemark.journal.commit.FlushPolicy;
+import io.tidemark.settings.SettingsReader;
+import java.time.Duration;
 import java.util.List;
 
 /** Validates the settings of the journal plugins and snapshot stores before their first use. */
-final class PluginSettings {
+public final class PluginSettings {
+  /** The configuration path of the read journal. */
+  public static final String READ_JOURNAL = "tidemark.read-journal";
+
   static final String QUORUM = "tidemark.journal.quorum";
   private static final List<String> JOURNALS =
       List.of(QUORUM, "tidemark.journal.each-commit", "tidemark.journal.os");
@@ -39,7 +44,7 @@ final class PluginSettings {
     OTHERS.forEach(plugin -> checkDispatcher(config, plugin));
     SegmentSnapshotStore.keep(config, "tidemark.snapshot-store");
     SegmentSnapshotStore.keep(config, SegmentSnapshotStore.OF_LOGS);
-    SegmentReadJournal.refreshInterval(config, SegmentReadJournal.IDENTIFIER);
+    refreshInterval(config, READ_JOURNAL);
   }
 
   private static void checkDispatcher(Config config, String plugin) {
@@ -50,5 +55,14 @@ final class PluginSettings {
           "%s is %s, but the configuration has no dispatcher of that name"
               .formatted(path, dispatcher));
     }
+  }
+
+  /**
+   * @param config the configuration that contains the plugin's settings at this path
+   */
+  public static Duration refreshInterval(Config config, String path) {
+    return Duration.ofMillis(
+        new SettingsReader(config)
+            .millis(path + ".refresh-interval", Duration.ofMillis(1), Duration.ofDays(1)));
   }
 }

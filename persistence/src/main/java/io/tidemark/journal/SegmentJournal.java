@@ -7,10 +7,10 @@ import akka.persistence.JournalProtocol.WriteMessages;
 import akka.persistence.PersistentRepr;
 import akka.persistence.journal.japi.AsyncWriteJournal;
 import com.typesafe.config.Config;
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.JournalWriter;
 import io.tidemark.journal.commit.JournalWriters;
-import io.tidemark.journal.directory.StorageException;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
 import io.tidemark.journal.segment.AtomicEntries;
@@ -36,7 +36,7 @@ import scala.runtime.BoxedUnit;
  * which events are on disk.
  */
 public final class SegmentJournal extends AsyncWriteJournal {
-  static final String BLOCKING = "akka.actor.default-blocking-io-dispatcher";
+  public static final String BLOCKING = "akka.actor.default-blocking-io-dispatcher";
 
   /**
    * Partitions have their own plugin instances that share the application's writers. The

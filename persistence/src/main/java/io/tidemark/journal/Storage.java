@@ -5,6 +5,7 @@ import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import com.typesafe.config.Config;
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.check.DamageListener;
 import io.tidemark.journal.check.Scrub;
 import io.tidemark.journal.commit.FlushPolicy;
@@ -15,7 +16,6 @@ import io.tidemark.journal.commit.Redo;
 import io.tidemark.journal.commit.WriteAhead;
 import io.tidemark.journal.directory.DiskSpace;
 import io.tidemark.journal.directory.StorageDirectory;
-import io.tidemark.journal.directory.StorageException;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.log.Deletions;
 import io.tidemark.journal.log.SegmentLog;
@@ -225,7 +225,7 @@ public final class Storage implements Extension {
     return FolderNames.list(directory.quarantine());
   }
 
-  SegmentLogs logs() {
+  public SegmentLogs logs() {
     return logs;
   }
 
@@ -238,7 +238,7 @@ public final class Storage implements Extension {
     return snapshots;
   }
 
-  WriteBuffers buffers() {
+  public WriteBuffers buffers() {
     return buffers;
   }
 

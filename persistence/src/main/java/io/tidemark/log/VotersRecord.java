@@ -1,7 +1,7 @@
 package io.tidemark.log;
 
+import io.tidemark.common.Compression;
 import io.tidemark.log.LogEvent.Voter;
-import io.tidemark.record.Compression;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

@@ -22,6 +22,7 @@ import static io.tidemark.record.BatchLayout.RECORDS;
 import static io.tidemark.record.BatchLayout.RECORD_COUNT;
 import static io.tidemark.record.BatchLayout.TRANSACTIONAL_BIT;
 
+import io.tidemark.common.Compression;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -166,7 +167,7 @@ public final class RecordBatch {
    * @throws CorruptRecordException if the codec is unknown
    */
   public Compression compression() {
-    return Compression.of(attributes());
+    return Codec.compressionOf(attributes());
   }
 
   public boolean isControl() {
@@ -267,7 +268,7 @@ public final class RecordBatch {
     // Compaction can leave a batch without records and without a compressed frame.
     if (payload.hasRemaining() || recordCount() > 0) {
       try {
-        payload = compression().decompress(payload, maxDecompressedBytes);
+        payload = Codec.of(compression()).decompress(payload, maxDecompressedBytes);
       } catch (CorruptRecordException e) {
         throw corrupt(e.getMessage(), e);
       }

@@ -1,5 +1,7 @@
 package io.tidemark.record;
 
+import io.tidemark.common.Compression;
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -174,7 +176,7 @@ public final class RecordBatchBuilder {
       packed = new GrowingBytes(records.size() / 2, RecordBatch.HEADER_BYTES);
     }
     packed.clear();
-    compression.compress(records, packed);
+    Codec.of(compression).compress(records, packed);
     return packed;
   }
 

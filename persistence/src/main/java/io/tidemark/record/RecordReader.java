@@ -2,6 +2,7 @@ package io.tidemark.record;
 
 import static io.tidemark.record.BatchLayout.MIN_RECORD_BYTES;
 
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

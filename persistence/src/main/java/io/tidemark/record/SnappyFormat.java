@@ -42,7 +42,7 @@ final class SnappyFormat {
       eachBlock(packed, maxBytes, bytes);
       return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
     } catch (IOException e) {
-      throw Compression.SNAPPY.unreadable(e);
+      throw new CorruptRecordException("cannot decompress as SNAPPY: " + e, e);
     }
   }
 

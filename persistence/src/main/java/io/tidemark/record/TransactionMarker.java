@@ -1,5 +1,6 @@
 package io.tidemark.record;
 
+import io.tidemark.common.Compression;
 import java.nio.ByteBuffer;
 import java.util.List;
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.persistence.typed.javadsl.RetentionCriteria;
+import io.tidemark.common.Compression;
 import io.tidemark.inspect.LogReport.Damaged;
 import io.tidemark.inspect.LogReport.Epoch;
 import io.tidemark.inspect.LogReport.Offsets;
@@ -13,7 +14,6 @@ import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,12 +3,12 @@ package io.tidemark.journal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.CrashWriter.Writer;
 import io.tidemark.journal.commit.Redo;
 import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.metrics.StorageCounters;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import java.io.BufferedReader;

@@ -2,7 +2,7 @@ package io.tidemark.journal;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.journal.directory.StorageException;
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.files.QuietLogs;
 import io.tidemark.journal.files.SimulatedDisk;
 import java.io.IOException;

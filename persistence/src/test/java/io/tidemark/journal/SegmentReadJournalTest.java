@@ -14,6 +14,7 @@ import akka.stream.javadsl.SinkQueueWithCancel;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.storage.SegmentReadJournal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

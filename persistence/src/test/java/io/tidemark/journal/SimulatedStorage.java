@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;
 import io.tidemark.journal.commit.JournalWriter;
@@ -17,7 +18,6 @@ import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;

@@ -9,11 +9,13 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.journal.directory.StorageException;
+import io.tidemark.common.StorageException;
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.metrics.StorageCounters;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.EntryFormat;
 import io.tidemark.metrics.Latencies;
+import io.tidemark.storage.StorageStatistics;
+import io.tidemark.storage.TidemarkStorage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -193,14 +195,14 @@ class StorageCountersTest {
       probe.receiveMessage();
     }
 
-    StorageCounters.Snapshot seen = Storage.get(kit.system()).metrics();
+    StorageStatistics seen = TidemarkStorage.get(kit.system()).metrics();
 
     assertEquals(20, seen.entries());
     assertTrue(seen.commits() > 0 && seen.commits() <= 20, seen::toString);
     assertTrue(seen.bytes() >= 20 * EntryFormat.FIXED, seen::toString);
     assertEquals(1, seen.recoveries());
     assertEquals(1, seen.segments());
-    assertEquals(policy.equals("os") ? 0 : seen.commits(), seen.flush().count());
+    assertEquals(policy.equals("os") ? 0 : seen.commits(), seen.flushes());
     kit.shutdownTestKit();
   }
 

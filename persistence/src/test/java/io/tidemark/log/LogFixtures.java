@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,12 +3,12 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.tidemark.common.Compression;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogFixtures.Memory;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.Compression;
 import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.record.Compression;
 import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

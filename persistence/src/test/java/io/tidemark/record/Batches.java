@@ -1,5 +1,7 @@
 package io.tidemark.record;
 
+import io.tidemark.common.Compression;
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.tidemark.record;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.Compression;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.LongStream;

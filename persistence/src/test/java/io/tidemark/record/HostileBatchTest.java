@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -37,7 +38,7 @@ class HostileBatchTest {
     GrowingBytes zeros = new GrowingBytes(80 << 20);
     zeros.advance(80 << 20);
     GrowingBytes bomb = new GrowingBytes(0);
-    compression.compress(zeros, bomb);
+    Codec.of(compression).compress(zeros, bomb);
     byte[] payload = Arrays.copyOf(bomb.array(), bomb.size());
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(compression, 1, payload), 0);

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Compression;
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

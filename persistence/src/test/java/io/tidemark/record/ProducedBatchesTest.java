@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Compression;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.ReadOnlyBufferException;
@@ -78,7 +79,7 @@ class ProducedBatchesTest {
     GrowingBytes records = new GrowingBytes(0);
     records.write(new byte[] {12, 0, 0, 0, 1, 3, 0}, 0, 7);
     GrowingBytes packed = new GrowingBytes(0);
-    compression.compress(records, packed);
+    Codec.of(compression).compress(records, packed);
     byte[] payload = Arrays.copyOf(packed.array(), packed.size());
 
     assertRefused("value has length -2", Batches.withPayload(compression, 1, payload));

@@ -1,6 +1,7 @@
 package io.tidemark.coordinator;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.protocol.DeleteRecordsRequest;
@@ -13,7 +14,6 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
-import io.tidemark.record.Compression;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;

@@ -1,8 +1,8 @@
 package io.tidemark.metadata;
 
+import io.tidemark.common.Compression;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.Compression;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

@@ -1,5 +1,6 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.QuorumDescription;
 import io.tidemark.log.LogEvent;
@@ -19,7 +20,6 @@ import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.HelloRequest;
 import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.replication.CommitRule;
 import io.tidemark.replication.FollowerProgress;

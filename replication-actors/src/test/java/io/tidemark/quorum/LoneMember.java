@@ -1,5 +1,6 @@
 package io.tidemark.quorum;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
@@ -14,7 +15,6 @@ import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.replication.ReplicaEffect;
 import java.nio.ByteBuffer;

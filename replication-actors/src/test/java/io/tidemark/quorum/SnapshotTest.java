@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.SnapshotTaken;
@@ -20,7 +21,6 @@ import io.tidemark.protocol.FetchSnapshotRequest;
 import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.quorum.QuorumEffect.SnapshotLoaded;
 import io.tidemark.quorum.QuorumSimulation.Node;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;

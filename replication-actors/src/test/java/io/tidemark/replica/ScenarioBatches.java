@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
+import io.tidemark.common.Compression;
 import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.record.Compression;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

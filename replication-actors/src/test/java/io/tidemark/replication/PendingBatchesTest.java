@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

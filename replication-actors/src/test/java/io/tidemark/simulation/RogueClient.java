@@ -3,6 +3,7 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest;
@@ -17,7 +18,6 @@ import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.AbortedIndex;
 import io.tidemark.log.LogState;
@@ -19,7 +20,6 @@ import io.tidemark.protocol.TransactionRequest.EndTransaction;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.protocol.WriteMarkerRequest;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.TransactionMarker;

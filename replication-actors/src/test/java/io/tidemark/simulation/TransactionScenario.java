@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogState;
@@ -31,7 +32,6 @@ import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.TransactionState;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.protocol.WriteMarkerRequest;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.TransactionMarker;

@@ -13,7 +13,6 @@ import io.tidemark.cli.Main;
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.PartitionState;
 import java.io.IOException;
@@ -135,7 +134,7 @@ final class ConductedCluster implements AutoCloseable {
   /** A client that knows of these nodes alone, and sees the cluster as they do. */
   TidemarkClient clientAt(List<Integer> nodes) {
     List<String> addresses = nodes.stream().map(id -> brokers.get(id - 1)).toList();
-    return new TidemarkClient(system, new ClusterNodes(system, addresses));
+    return TidemarkClient.connectByRemoting(system, addresses);
   }
 
   static List<Integer> without(int node) {

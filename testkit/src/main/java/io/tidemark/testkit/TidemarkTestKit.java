@@ -6,7 +6,6 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
@@ -161,7 +160,7 @@ public final class TidemarkTestKit
   /** For producers, consumers and topics; in {@link #system}. */
   public synchronized TidemarkClient client() {
     if (client == null) {
-      client = new TidemarkClient(system(), new ClusterNodes(system(), nodes().addresses()));
+      client = TidemarkClient.connectByRemoting(system(), nodes().addresses());
     }
     return client;
   }

@@ -17,7 +17,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.FreePorts;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.journal.directory.StorageException;
+import io.tidemark.common.StorageException;
 import io.tidemark.serialization.Serializer;
 import java.nio.file.Files;
 import java.nio.file.Path;

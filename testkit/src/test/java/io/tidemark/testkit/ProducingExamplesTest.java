@@ -22,7 +22,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.TopicName;
@@ -83,9 +82,8 @@ class ThreeNodesTest {
       TestNodes.await(numbers.write(10));
       assertEquals(20, GroupRun.of(TIDEMARK, group, "deposed", 20).size());
 
-      ClusterNodes onlyDeposed =
-          new ClusterNodes(TIDEMARK.system(), List.of(TIDEMARK.addresses().get(deposed - 1)));
-      TidemarkClient client = new TidemarkClient(TIDEMARK.system(), onlyDeposed);
+      List<String> onlyDeposed = List.of(TIDEMARK.addresses().get(deposed - 1));
+      TidemarkClient client = TidemarkClient.connectByRemoting(TIDEMARK.system(), onlyDeposed);
       GroupRun next = new GroupRun(TIDEMARK, client, group, "deposed", 1);
       next.awaitAssigned();
       assertEquals(

@@ -2,11 +2,11 @@ package io.tidemark.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.common.Header;
 import io.tidemark.inspect.FoundEntry;
 import io.tidemark.inspect.FoundSnapshot;
 import io.tidemark.inspect.LogReport;
 import io.tidemark.record.CorruptRecordException;
-import io.tidemark.record.Header;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.io.PrintStream;

@@ -1,11 +1,11 @@
 package io.tidemark.cli;
 
+import io.tidemark.common.Header;
 import io.tidemark.inspect.FoundEntry;
 import io.tidemark.inspect.FoundSnapshot;
 import io.tidemark.inspect.LogReport;
 import io.tidemark.inspect.LogReport.Damaged;
 import io.tidemark.record.CorruptRecordException;
-import io.tidemark.record.Header;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.io.PrintStream;

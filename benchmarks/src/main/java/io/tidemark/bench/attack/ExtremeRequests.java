@@ -1,9 +1,9 @@
 package io.tidemark.bench.attack;
 
+import io.tidemark.common.Compression;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.TopicName;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ClientMessages;

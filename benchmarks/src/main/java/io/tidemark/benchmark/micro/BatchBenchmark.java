@@ -1,6 +1,6 @@
 package io.tidemark.benchmark.micro;
 
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;

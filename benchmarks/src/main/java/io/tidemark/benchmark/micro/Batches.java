@@ -1,6 +1,6 @@
 package io.tidemark.benchmark.micro;
 
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.tidemark.benchmark.micro;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.PartitionView;

@@ -1,6 +1,6 @@
 package io.tidemark.client.core;
 
-import io.tidemark.record.Header;
+import io.tidemark.common.Header;
 import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.client.core;
 
 import io.tidemark.common.Acks;
-import io.tidemark.record.Compression;
+import io.tidemark.common.Compression;
 import io.tidemark.settings.SettingsReader;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.tidemark.client.internal;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
-import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;

@@ -1,18 +1,14 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
 
 /** No answer arrived in time, so the result of the request is unknown. */
-public final class NoResponseException extends RuntimeException {
-  private final ErrorCode error;
-
+public final class NoResponseException extends TidemarkException {
+  /**
+   * @param error REQUEST_TIMED_OUT, or BROKER_NOT_AVAILABLE when brokers run but cannot answer yet
+   */
   NoResponseException(ErrorCode error, String message) {
-    super(message);
-    this.error = error;
-  }
-
-  /** REQUEST_TIMED_OUT, or BROKER_NOT_AVAILABLE when brokers run but cannot answer yet. */
-  public ErrorCode error() {
-    return error;
+    super(error, message);
   }
 }

@@ -11,9 +11,9 @@ import akka.persistence.query.PersistenceQuery;
 import akka.stream.javadsl.Sink;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.journal.SegmentReadJournal;
-import io.tidemark.journal.Storage;
-import io.tidemark.journal.directory.StorageException;
+import io.tidemark.common.StorageException;
+import io.tidemark.storage.SegmentReadJournal;
+import io.tidemark.storage.TidemarkStorage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +79,7 @@ public final class AccountExample {
         ActorSystem.create(Behaviors.setup(AccountExample::open), "bank", config);
     try {
       // Throws what is wrong with the directory.
-      Storage.get(account);
+      TidemarkStorage.get(account);
       long before = ask(account, Account.GetBalance::new);
       for (int i = 0; i < deposits; i++) {
         ask(account, replyTo -> new Account.Deposit(10, replyTo));
@@ -95,7 +95,7 @@ public final class AccountExample {
   /** The account, on a storage that works. */
   private static Behavior<Account.Command> open(ActorContext<Account.Command> context) {
     try {
-      Storage.get(context.getSystem());
+      TidemarkStorage.get(context.getSystem());
       return Account.create(NUMBER);
     } catch (StorageException e) {
       return Behaviors.stopped();

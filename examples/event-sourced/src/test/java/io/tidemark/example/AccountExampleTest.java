@@ -10,7 +10,7 @@ import akka.persistence.query.javadsl.EventsByTagQuery;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.example.AccountExample.Visit;
-import io.tidemark.journal.SegmentReadJournal;
+import io.tidemark.storage.SegmentReadJournal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.tidemark.journal.check;
 
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.directory.DirectoryIdentity;
 import io.tidemark.journal.directory.DirectoryLock;
 import io.tidemark.journal.directory.StorageDirectory;
-import io.tidemark.journal.directory.StorageException;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.segment.Segment;
 import io.tidemark.journal.segment.StoredEntry;

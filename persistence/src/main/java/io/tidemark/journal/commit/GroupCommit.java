@@ -1,11 +1,11 @@
 package io.tidemark.journal.commit;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.JournalWriter.Task;
 import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.log.UnflushedWrite;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.WriteBuffers;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.tidemark.journal.directory;
 
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,5 +1,6 @@
 package io.tidemark.journal.directory;
 
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.FolderNames;
 import java.io.IOException;

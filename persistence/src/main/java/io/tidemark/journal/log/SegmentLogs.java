@@ -1,9 +1,9 @@
 package io.tidemark.journal.log;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.files.OpenFiles;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.log.EntrySource;
 import java.io.IOException;

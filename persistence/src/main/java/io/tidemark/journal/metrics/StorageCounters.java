@@ -1,5 +1,6 @@
 package io.tidemark.journal.metrics;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.metrics.Latencies;
 import io.tidemark.metrics.LatencyRecorder;
 import java.util.concurrent.atomic.LongAdder;

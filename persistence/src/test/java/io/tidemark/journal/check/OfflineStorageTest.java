@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.commit.WriteAhead;
 import io.tidemark.journal.directory.StorageDirectory;
-import io.tidemark.journal.directory.StorageException;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.log.DamagedLogException;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLog;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.WriteBuffers;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.tidemark.journal.commit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.files.QuietLogs;
@@ -10,7 +11,6 @@ import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.journal.segment.WriteBuffers;

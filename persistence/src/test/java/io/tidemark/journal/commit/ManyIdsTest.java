@@ -2,9 +2,9 @@ package io.tidemark.journal.commit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.journal.segment.WriteBuffers;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.SegmentSizes;

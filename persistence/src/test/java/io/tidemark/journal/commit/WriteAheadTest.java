@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LogFixture;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.WriteBuffers;

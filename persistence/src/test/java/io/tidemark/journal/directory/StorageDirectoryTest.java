@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.directory.StorageDirectory.Start;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.log.LogFixture;

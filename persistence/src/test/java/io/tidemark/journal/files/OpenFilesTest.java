@@ -3,10 +3,10 @@ package io.tidemark.journal.files;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.files.SimulatedDisk.Op;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import java.io.IOException;
 import java.nio.file.FileSystemException;

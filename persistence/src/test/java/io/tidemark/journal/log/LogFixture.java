@@ -1,7 +1,7 @@
 package io.tidemark.journal.log;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.files.FolderNames;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.EntryEncoder;
 import io.tidemark.journal.segment.Segment;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.Segment;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.SegmentSizes;

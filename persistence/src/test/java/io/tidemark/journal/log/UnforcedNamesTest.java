@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;
 import io.tidemark.journal.commit.JournalWriter;
@@ -15,7 +16,6 @@ import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.files.QuietLogs;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
-import io.tidemark.journal.metrics.StorageMetrics;
 import io.tidemark.journal.segment.Segment;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.core.ProducerEffect.SendBatch;
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.record.Compression;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;

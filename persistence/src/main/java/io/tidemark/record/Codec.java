@@ -3,6 +3,7 @@ package io.tidemark.record;
 import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.tidemark.common.Compression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,12 +15,9 @@ import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
-/**
- * The compression of a batch's records; the header is never compressed. IDs and framing are the
- * same as Kafka's.
- */
-public enum Compression {
-  NONE(0) {
+/** Compresses and decompresses the records of a batch, with the same framing as Kafka. */
+enum Codec {
+  NONE {
     @Override
     void compress(GrowingBytes source, GrowingBytes target) {
       target.write(source.array(), source.start(), source.written());
@@ -31,7 +29,7 @@ public enum Compression {
     }
   },
 
-  GZIP(1) {
+  GZIP {
     @Override
     void compress(GrowingBytes source, GrowingBytes target) {
       try (GZIPOutputStream gzip = new GZIPOutputStream(target, GZIP_BUFFER_BYTES)) {
@@ -52,7 +50,7 @@ public enum Compression {
     }
   },
 
-  SNAPPY(2) {
+  SNAPPY {
     @Override
     void compress(GrowingBytes source, GrowingBytes target) {
       SnappyFormat.compress(source, target);
@@ -64,7 +62,7 @@ public enum Compression {
     }
   },
 
-  LZ4(3) {
+  LZ4 {
     @Override
     void compress(GrowingBytes source, GrowingBytes target) {
       try (OutputStream lz4 =
@@ -89,7 +87,7 @@ public enum Compression {
     }
   },
 
-  ZSTD(4) {
+  ZSTD {
     @Override
     void compress(GrowingBytes source, GrowingBytes target) {
       long bound = Zstd.compressBound(source.written());
@@ -125,15 +123,14 @@ public enum Compression {
   private static final int FIRST_GUESS_RATIO = 4;
   private static final int LEAST_GUESS_BYTES = 512;
 
-  private final int id;
-
-  Compression(int id) {
-    this.id = id;
-  }
-
-  /** The value in the lowest three bits of a batch's attributes. */
-  public int id() {
-    return id;
+  static Codec of(Compression compression) {
+    return switch (compression) {
+      case NONE -> NONE;
+      case GZIP -> GZIP;
+      case SNAPPY -> SNAPPY;
+      case LZ4 -> LZ4;
+      case ZSTD -> ZSTD;
+    };
   }
 
   /**
@@ -141,14 +138,14 @@ public enum Compression {
    *
    * @throws CorruptRecordException when there is no codec with this ID; the message names it
    */
-  public static Compression of(int attributes) {
+  static Compression compressionOf(int attributes) {
     int id = attributes & BatchLayout.COMPRESSION_MASK;
     return switch (id) {
-      case 0 -> NONE;
-      case 1 -> GZIP;
-      case 2 -> SNAPPY;
-      case 3 -> LZ4;
-      case 4 -> ZSTD;
+      case 0 -> Compression.NONE;
+      case 1 -> Compression.GZIP;
+      case 2 -> Compression.SNAPPY;
+      case 3 -> Compression.LZ4;
+      case 4 -> Compression.ZSTD;
       default -> throw new CorruptRecordException("unknown compression codec %d".formatted(id));
     };
   }

@@ -1,14 +1,14 @@
-package io.tidemark.journal.directory;
+package io.tidemark.common;
 
 /** The storage directory cannot be used. The message names the directory and says what to do. */
-public final class StorageException extends RuntimeException {
+public final class StorageException extends TidemarkException {
   private static final long serialVersionUID = 1L;
 
   public StorageException(String message) {
-    super(message);
+    super(ErrorCode.KAFKA_STORAGE_ERROR, message);
   }
 
   public StorageException(String message, Throwable cause) {
-    super(message, cause);
+    super(ErrorCode.KAFKA_STORAGE_ERROR, message, cause);
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.journal;
+package io.tidemark.storage;
 
 import akka.NotUsed;
 import akka.actor.ExtendedActorSystem;
@@ -11,8 +11,12 @@ import akka.persistence.query.javadsl.PersistenceIdsQuery;
 import akka.persistence.query.javadsl.ReadJournal;
 import akka.stream.javadsl.Source;
 import com.typesafe.config.Config;
+import io.tidemark.journal.EventCodec;
+import io.tidemark.journal.EventSource;
+import io.tidemark.journal.PluginSettings;
+import io.tidemark.journal.SegmentJournal;
+import io.tidemark.journal.Storage;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.settings.SettingsReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -28,24 +32,15 @@ import java.util.concurrent.Executor;
  */
 public final class SegmentReadJournal implements ReadJournalProvider {
   /** The configuration path, which identifies the plugin in {@code PersistenceQuery}. */
-  public static final String IDENTIFIER = "tidemark.read-journal";
+  public static final String IDENTIFIER = PluginSettings.READ_JOURNAL;
 
   private final Java java;
   private final Scala scala;
 
   /** Akka calls this. */
   public SegmentReadJournal(ExtendedActorSystem system, Config config, String path) {
-    java = new Java(system, refreshInterval(config.atPath(path), path));
+    java = new Java(system, PluginSettings.refreshInterval(config.atPath(path), path));
     scala = new Scala(java);
-  }
-
-  /**
-   * @param config the configuration that contains the plugin's settings at this path
-   */
-  static Duration refreshInterval(Config config, String path) {
-    return Duration.ofMillis(
-        new SettingsReader(config)
-            .millis(path + ".refresh-interval", Duration.ofMillis(1), Duration.ofDays(1)));
   }
 
   @Override

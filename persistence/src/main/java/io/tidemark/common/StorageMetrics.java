@@ -1,14 +1,12 @@
-package io.tidemark.journal.metrics;
-
-import io.tidemark.journal.Storage;
+package io.tidemark.common;
 
 /**
  * Receives events about the storage on the thread that did the work. Implementations must be
  * thread-safe and must not block.
  *
  * <p>To receive these events, implement this interface with a public constructor without arguments,
- * and set {@code tidemark.storage.metrics} to the class's name. {@link Storage#metrics} has the
- * statistics that the storage collects itself.
+ * and set {@code tidemark.storage.metrics} to the class's name. {@code TidemarkStorage.metrics()}
+ * has the statistics that the storage collects itself.
  */
 public interface StorageMetrics {
 

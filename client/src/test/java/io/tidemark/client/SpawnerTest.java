@@ -1,4 +1,4 @@
-package io.tidemark.client.internal;
+package io.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -8,7 +8,6 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.TidemarkClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,0 +1,28 @@
+package io.tidemark.storage;
+
+import akka.actor.ClassicActorSystemProvider;
+import io.tidemark.common.StorageException;
+import io.tidemark.journal.Storage;
+
+/** The local storage of an actor system, which its replicas and its persistent actors share. */
+public final class TidemarkStorage {
+  private final Storage storage;
+
+  private TidemarkStorage(Storage storage) {
+    this.storage = storage;
+  }
+
+  /**
+   * Returns the system's storage, and opens its directory at the first call.
+   *
+   * @throws StorageException when the directory cannot be used; the message says what to do
+   */
+  public static TidemarkStorage get(ClassicActorSystemProvider system) {
+    return new TidemarkStorage(Storage.get(system));
+  }
+
+  /** Statistics since the storage was opened. Reading them every second is cheap. */
+  public StorageStatistics metrics() {
+    return new StorageStatistics(storage.metrics());
+  }
+}
