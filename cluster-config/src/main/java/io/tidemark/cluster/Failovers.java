@@ -1,8 +1,7 @@
 package io.tidemark.cluster;
 
+import io.tidemark.cluster.internal.FailoverLog;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 
 /**
@@ -10,36 +9,34 @@ import java.util.List;
  * There are none without the module {@code entities}. Thread-safe.
  */
 public final class Failovers {
-  private static final int MAX_RECENT = 100;
+  private final FailoverLog log;
 
-  private final Deque<Failover> recent = new ArrayDeque<>();
-  private long count;
-  private Duration totalAway = Duration.ZERO;
-
-  Failovers() {}
-
-  /** For Tidemark's own modules. */
-  public synchronized void add(Failover failover) {
-    if (recent.size() == MAX_RECENT) {
-      recent.removeLast();
-    }
-    recent.addFirst(failover);
-    count++;
-    totalAway = totalAway.plus(failover.away());
+  Failovers(FailoverLog log) {
+    this.log = log;
   }
 
   /** The last 100, the newest first. */
-  public synchronized List<Failover> recent() {
-    return List.copyOf(recent);
+  public List<Failover> recent() {
+    return log.recent().stream()
+        .map(
+            it ->
+                new Failover(
+                    it.at(),
+                    it.brokerId(),
+                    it.address(),
+                    it.silent(),
+                    it.controllerId(),
+                    it.away()))
+        .toList();
   }
 
   /** How many there were in all. */
-  public synchronized long count() {
-    return count;
+  public long count() {
+    return log.count();
   }
 
   /** The sum of {@link Failover#away} over all of them. */
-  public synchronized Duration totalAway() {
-    return totalAway;
+  public Duration totalAway() {
+    return log.totalAway();
   }
 }

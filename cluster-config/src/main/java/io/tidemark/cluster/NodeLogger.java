@@ -5,6 +5,7 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.event.Logging;
 import akka.event.slf4j.Slf4jLogger;
+import io.tidemark.cluster.internal.ReplicaShards;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

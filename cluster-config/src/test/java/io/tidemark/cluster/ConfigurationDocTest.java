@@ -127,7 +127,8 @@ class ConfigurationDocTest {
   @Test
   void the_configured_topic_defaults_equal_the_built_in_defaults() {
     Map<String, String> defaults = new TreeMap<>();
-    ConfigFactory.parseFile(ROOT.resolve("cluster-config/src/main/resources/reference.conf").toFile())
+    ConfigFactory.parseFile(
+            ROOT.resolve("cluster-config/src/main/resources/reference.conf").toFile())
         .getConfig("tidemark.topic-defaults")
         .entrySet()
         .forEach(entry -> defaults.put(entry.getKey(), entry.getValue().unwrapped().toString()));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.TidemarkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ class DocSnippetsTest {
                 .withFallback(ConfigFactory.load())
                 .resolve();
         if (block.contains("voters")) {
-          TidemarkSettings checked = Tidemark.checkSettings(settings);
+          TidemarkSettings checked = TidemarkSettings.check(settings);
           assertEquals(node, checked.brokerId());
           assertEquals(List.of(), checked.warnings());
           assertEquals(

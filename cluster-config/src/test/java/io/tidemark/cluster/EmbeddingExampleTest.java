@@ -16,6 +16,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;

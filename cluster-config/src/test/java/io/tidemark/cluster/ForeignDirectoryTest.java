@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.QuorumDescription;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,7 +88,8 @@ class ForeignDirectoryTest {
       await(foreign.refused());
 
       assertEquals(List.of(), quorumOf(cluster).observers());
-      assertFalse(foreign.broker().image().topicsByName().containsKey("payments"));
+      assertFalse(
+          Node.of(foreign.system()).broker().image().topicsByName().containsKey("payments"));
     }
   }
 

@@ -10,6 +10,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.PartitionState;
 import io.tidemark.wire.BrokerActors;
 import java.io.File;

@@ -21,7 +21,9 @@ import akka.remote.RemoteActorRefProvider;
 import akka.remote.artery.QuarantinedEvent;
 import akka.remote.artery.ThisActorSystemQuarantinedEvent;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.TidemarkSettings;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.NodeObserver;
+import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
@@ -43,7 +45,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   /** For the intervals of heartbeats and gossip, and for pauses. */
   private static final Duration STABLE_MARGIN = Duration.ofSeconds(7);
 
-  private record Started(Tidemark tidemark) {}
+  private record Started(Node tidemark) {}
 
   private record MetadataChanged(MetadataImage metadata) {}
 
@@ -60,7 +62,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final FailoverCore core;
   private final KeepMajority fallback;
   private final FailoverTimes times;
-  private Tidemark tidemark;
+  private Node tidemark;
 
   FailoverActor() {
     TidemarkSettings settings = TidemarkSettings.from(getContext().getSystem().settings().config());
@@ -98,7 +100,8 @@ final class FailoverActor extends AbstractActorWithTimers {
     akka.actor.ActorSystem system = getContext().getSystem();
     Patterns.pipe(
             CompletableFuture.supplyAsync(
-                () -> new Started(Tidemark.get(Adapter.toTyped(system))), blocking),
+                () -> new Started(Node.of(Tidemark.get(Adapter.toTyped(system)).system())),
+                blocking),
             getContext().getDispatcher())
         .to(getSelf());
   }
@@ -126,7 +129,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     tidemark = started.tidemark();
     ActorRef self = getSelf();
     tidemark.observe(
-        new Tidemark.NodeObserver() {
+        new NodeObserver() {
           @Override
           public void metadataChanged(MetadataImage metadata) {
             self.tell(new MetadataChanged(metadata), ActorRef.noSender());

@@ -1,7 +1,6 @@
 package io.tidemark.entities;
 
-import io.tidemark.cluster.Failover;
-import io.tidemark.cluster.Failovers;
+import io.tidemark.cluster.internal.FailoverLog;
 import io.tidemark.metadata.Broker;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,12 +13,13 @@ final class FailoverReports {
 
   private FailoverReports() {}
 
-  static void report(FailoverTimes.Measured measured, Failovers failovers) {
+  static void report(FailoverTimes.Measured measured, FailoverLog failovers) {
     Broker node = measured.broker();
     int controller = measured.controllerId();
     Duration away = Duration.ofNanos(measured.awayNanos());
     failovers.add(
-        new Failover(Instant.now(), node.id(), node.address(), node.expired(), controller, away));
+        new FailoverLog.Entry(
+            Instant.now(), node.id(), node.address(), node.expired(), controller, away));
     LOG.warn(
         "Node {} ({}) was fenced by {}, because {}. Its entities were away for {} ms, and start on"
             + " other nodes now",

@@ -10,7 +10,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.Consumer.DrainingControl;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.tidemark.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.DataInputStream;
 import java.io.IOException;

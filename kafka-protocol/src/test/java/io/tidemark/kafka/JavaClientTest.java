@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.PartitionReader;
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.net.Socket;
 import java.nio.ByteBuffer;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cluster.FreePorts;
-import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.security.RequestCount;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -234,7 +234,7 @@ class TransactionalClientTest {
   }
 
   private static long fetches() {
-    return Tidemark.get(KIT.node(1)).requests().stream()
+    return Node.of(KIT.node(1)).requests().stream()
         .filter(it -> it.request().equals("Fetch"))
         .mapToLong(RequestCount::answered)
         .sum();

@@ -3,6 +3,7 @@ package io.tidemark.management;
 import akka.actor.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.management.status.ClusterHealth;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,12 +16,12 @@ import java.util.function.Supplier;
  * module registers it.
  */
 public final class ReadyCheck implements Supplier<CompletionStage<Boolean>> {
-  private final Tidemark node;
+  private final Node node;
   private final boolean waitsForReplicas;
   private volatile boolean wasInSync;
 
   public ReadyCheck(ActorSystem system) {
-    this.node = Tidemark.get(Adapter.toTyped(system));
+    this.node = Node.of(Tidemark.get(Adapter.toTyped(system)).system());
     this.waitsForReplicas =
         system.settings().config().getBoolean("tidemark.management.ready-in-sync");
   }

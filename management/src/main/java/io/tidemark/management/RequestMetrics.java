@@ -3,7 +3,7 @@ package io.tidemark.management;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.metrics.Latencies;
 import io.tidemark.security.RequestCount;
 import java.util.List;
@@ -23,9 +23,9 @@ final class RequestMetrics {
           "Group.Heartbeat",
           "Group.CommitOffsets");
 
-  private final Tidemark node;
+  private final Node node;
 
-  RequestMetrics(Tidemark node) {
+  RequestMetrics(Node node) {
     this.node = node;
   }
 

@@ -5,9 +5,9 @@ import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.tidemark.cluster.Failover;
-import io.tidemark.cluster.Failovers;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FailoverLog;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.PartitionState;
 import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.status.History;
@@ -25,11 +25,11 @@ import java.util.stream.Stream;
  * brokers, and the partitions without a leader. So the sum over all nodes is right.
  */
 public final class TidemarkMetrics implements MeterBinder {
-  private final Tidemark node;
+  private final Node node;
   private final ClusterWatch watch;
 
   public TidemarkMetrics(Tidemark node) {
-    this.node = node;
+    this.node = Node.of(node.system());
     this.watch = ClusterWatch.get(node.system());
   }
 
@@ -117,7 +117,7 @@ public final class TidemarkMetrics implements MeterBinder {
   }
 
   private void gauge(
-      MeterRegistry registry, String name, String description, ToDoubleFunction<Tidemark> value) {
+      MeterRegistry registry, String name, String description, ToDoubleFunction<Node> value) {
     Gauge.builder("tidemark." + name, node, value).description(description).register(registry);
   }
 
@@ -150,19 +150,22 @@ public final class TidemarkMetrics implements MeterBinder {
     FunctionTimer.builder(
             "tidemark.entities.failovers",
             node.failovers(),
-            Failovers::count,
+            FailoverLog::count,
             it -> it.totalAway().toNanos(),
             TimeUnit.NANOSECONDS)
         .description("Fail-overs of entities, and how long the entities were away")
         .register(registry);
-    lastFailover(registry, "broker", "The node that was fenced", Failover::brokerId);
-    lastFailover(registry, "controller", "The node that decided", Failover::controllerId);
+    lastFailover(registry, "broker", "The node that was fenced", FailoverLog.Entry::brokerId);
+    lastFailover(registry, "controller", "The node that decided", FailoverLog.Entry::controllerId);
     lastFailover(
         registry, "away.seconds", "Time without the entities", it -> it.away().toMillis() / 1e3);
   }
 
   private void lastFailover(
-      MeterRegistry registry, String name, String description, ToDoubleFunction<Failover> value) {
+      MeterRegistry registry,
+      String name,
+      String description,
+      ToDoubleFunction<FailoverLog.Entry> value) {
     gauge(
         registry,
         "entities.last.failover." + name,

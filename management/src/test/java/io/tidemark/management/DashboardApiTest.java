@@ -14,9 +14,10 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.Failover;
-import io.tidemark.cluster.FreePorts;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FailoverLog;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.serialization.Serializer;
@@ -159,7 +160,9 @@ class DashboardApiTest {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new TidemarkMetrics(node).bindTo(registry);
 
-    node.failovers().add(new Failover(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
+    Node.of(node.system())
+        .failovers()
+        .add(new FailoverLog.Entry(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
 
     ada.await("status", it -> it.at("/failovers/0/awayMs").asInt() == 750);
     assertTrue(registry.scrape().contains("tidemark_entities_failovers_seconds_sum 0.75"));

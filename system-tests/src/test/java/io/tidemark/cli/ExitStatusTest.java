@@ -3,7 +3,7 @@ package io.tidemark.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.journal.directory.StorageDirectory;
 import java.net.InetAddress;
 import java.net.ServerSocket;

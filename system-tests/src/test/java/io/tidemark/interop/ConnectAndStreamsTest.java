@@ -3,7 +3,7 @@ package io.tidemark.interop;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.GroupState;
 import io.tidemark.protocol.TopicName;
 import java.io.IOException;

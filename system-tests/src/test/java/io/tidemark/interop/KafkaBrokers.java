@@ -1,7 +1,7 @@
 package io.tidemark.interop;
 
 import io.tidemark.cli.local.Directories;
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

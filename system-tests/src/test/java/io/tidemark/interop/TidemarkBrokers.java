@@ -7,7 +7,7 @@ import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
 import io.tidemark.client.GroupDescription;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.GroupRequests;
 import java.io.IOException;

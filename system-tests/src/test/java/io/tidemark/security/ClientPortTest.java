@@ -30,8 +30,9 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.FreePorts;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.serialization.Deserializer;
@@ -116,7 +117,7 @@ class ClientPortTest {
             TIMEOUT,
             Duration.ofMillis(5),
             () -> {
-              assertEquals(Set.of(acls), node.broker().image().acls().all());
+              assertEquals(Set.of(acls), Node.of(node.system()).broker().image().acls().all());
               return null;
             });
   }
@@ -237,7 +238,7 @@ class ClientPortTest {
   }
 
   private static long produces() {
-    return node.requests().stream()
+    return Node.of(node.system()).requests().stream()
         .filter(it -> it.request().equals("Produce"))
         .mapToLong(RequestCount::answered)
         .sum();

@@ -11,7 +11,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.GroupState;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
@@ -54,7 +54,7 @@ class AdministrationTest {
   private UUID create(NewTopic topic) throws Exception {
     UUID id = get(admin.createTopic(topic));
     for (int node : List.of(1, 2, 3)) {
-      await(() -> Tidemark.get(KIT.node(node)).broker().image().topicsById().containsKey(id));
+      await(() -> Node.of(KIT.node(node)).broker().image().topicsById().containsKey(id));
     }
     return id;
   }

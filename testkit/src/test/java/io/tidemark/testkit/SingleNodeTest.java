@@ -190,7 +190,7 @@ class SingleNodeTest {
 
   @Test
   void a_node_whose_actors_have_ended_does_not_claim_to_have_waited_for_a_controller() {
-    Logger logger = (Logger) LoggerFactory.getLogger(Tidemark.class);
+    Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.cluster");
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.start();
     logger.addAppender(appender);

@@ -2,7 +2,7 @@ package io.tidemark.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import org.junit.jupiter.api.Test;
 
 class StatusCommandTest {

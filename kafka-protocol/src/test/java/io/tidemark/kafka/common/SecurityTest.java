@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.kafka.Clients;
 import io.tidemark.kafka.Tokens;
 import io.tidemark.testkit.TidemarkTestKit;

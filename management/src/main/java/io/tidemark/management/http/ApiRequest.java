@@ -2,7 +2,7 @@ package io.tidemark.management.http;
 
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
@@ -10,7 +10,7 @@ import io.tidemark.security.Caller;
 import java.util.Map;
 
 /** One request to the API: who asks, and with which parameters. */
-record ApiRequest(Tidemark node, Caller caller, Map<String, String> parameters) {
+record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
   boolean may(Access access) {
     return node.broker().allows(caller, access);
   }

@@ -13,6 +13,7 @@ import akka.http.javadsl.server.Route;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.protocol.Access;
@@ -68,7 +69,8 @@ public final class DashboardRoutes {
   private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
     String method = request.method().value();
     ApiRequest apiRequest =
-        new ApiRequest(Tidemark.get(system), caller, request.getUri().query().toMap());
+        new ApiRequest(
+            Node.of(Tidemark.get(system).system()), caller, request.getUri().query().toMap());
     return CompletableFuture.completedFuture(apiRequest)
         .thenCompose(
             it -> {

@@ -7,6 +7,7 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.management.status.ClusterView;
 import io.tidemark.management.status.EntityMove;
 import io.tidemark.management.status.GroupLag;
@@ -43,7 +44,7 @@ public final class ClusterWatch implements Extension {
   /** All that is known at one time. */
   public record Snapshot(ClusterView view, List<GroupLag> groups, Status status) {}
 
-  private final Tidemark node;
+  private final Node node;
   private final UnreadRecords unread;
   private final SingleFlight<Snapshot> snapshot;
   private final GroupProgress progress;
@@ -54,7 +55,7 @@ public final class ClusterWatch implements Extension {
   private long seenOffset;
 
   private ClusterWatch(ActorSystem<?> system) {
-    this.node = Tidemark.get(system);
+    this.node = Node.of(Tidemark.get(system).system());
     long stalledMs =
         system
             .settings()

@@ -6,6 +6,7 @@ import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import io.tidemark.broker.BrokerStatus;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.GroupRequest;
@@ -40,7 +41,7 @@ public final class NodeReporter implements Extension {
       };
 
   private final ActorSystem<?> system;
-  private final Tidemark node;
+  private final Node node;
   private final DiskProbe disk;
   private final SingleFlight<NodeReport> report = new SingleFlight<>(FRESH, this::make);
   private final Map<Integer, List<ListedGroup>> lastGroups = new ConcurrentHashMap<>();
@@ -48,7 +49,7 @@ public final class NodeReporter implements Extension {
 
   private NodeReporter(ActorSystem<?> system) {
     this.system = system;
-    this.node = Tidemark.get(system);
+    this.node = Node.of(Tidemark.get(system).system());
     this.disk = new DiskProbe(node.storage(), executorOf(system));
     ReportServer.start(system, report::get);
   }

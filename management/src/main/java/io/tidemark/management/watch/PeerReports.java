@@ -2,6 +2,8 @@ package io.tidemark.management.watch;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.management.status.ClusterView;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.management.status.Peer;
@@ -22,12 +24,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** The last report of each node, with one request to each at a time. Thread-safe. */
-final class PeerReports implements Tidemark.NodeObserver {
+final class PeerReports implements NodeObserver {
   /** A slower node is shown with its previous report. */
   private static final long WAIT_MS = 300;
 
   private final ActorSystem<?> system;
-  private final Tidemark node;
+  private final Node node;
   private final NodeReporter own;
   private final Map<UUID, Link> links = new ConcurrentHashMap<>();
   private final Set<UUID> ended = ConcurrentHashMap.newKeySet();
@@ -51,7 +53,7 @@ final class PeerReports implements Tidemark.NodeObserver {
 
   PeerReports(ActorSystem<?> system) {
     this.system = system;
-    this.node = Tidemark.get(system);
+    this.node = Node.of(Tidemark.get(system).system());
     this.own = NodeReporter.get(system);
   }
 

@@ -4,7 +4,7 @@ import akka.stream.BoundedSourceQueue;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionReader;
-import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.management.status.GroupProgress.Content;
 import io.tidemark.management.status.GroupProgress.Range;
@@ -22,12 +22,12 @@ final class UnreadRecords {
   private static final int PARALLELISM = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private final Tidemark node;
+  private final Node node;
   private final Map<Range, Content> known = new ConcurrentHashMap<>();
   private final Set<Range> asked = new HashSet<>();
   private final BoundedSourceQueue<Range> waiting;
 
-  UnreadRecords(Tidemark node) {
+  UnreadRecords(Node node) {
     this.node = node;
     this.waiting =
         Source.<Range>queue(MAX_WAITING)

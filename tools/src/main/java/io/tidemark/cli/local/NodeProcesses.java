@@ -1,7 +1,7 @@
 package io.tidemark.cli.local;
 
 import io.tidemark.channel.Port;
-import io.tidemark.cluster.FreePorts;
+import io.tidemark.cluster.internal.FreePorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import io.tidemark.cluster.Directions;
+import io.tidemark.cluster.internal.Directions;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;

@@ -1,6 +1,6 @@
 package io.tidemark.bench.accounts;
 
-import io.tidemark.cluster.Directions;
+import io.tidemark.cluster.internal.Directions;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;

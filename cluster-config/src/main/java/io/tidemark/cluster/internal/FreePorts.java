@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

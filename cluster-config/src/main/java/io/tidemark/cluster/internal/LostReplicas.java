@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import io.tidemark.journal.Storage;
 import io.tidemark.protocol.PartitionId;
@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /** Finds out at a node's start which of its replicas have lost records. */
 final class LostReplicas {
-  private static final Logger LOG = LoggerFactory.getLogger(Tidemark.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LostReplicas.class);
 
   private LostReplicas() {}
 

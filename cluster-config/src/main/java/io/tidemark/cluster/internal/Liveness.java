@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import io.tidemark.channel.Connection;
 import io.tidemark.channel.Connections;

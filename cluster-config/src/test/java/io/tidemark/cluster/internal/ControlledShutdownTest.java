@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -20,7 +20,7 @@ class ControlledShutdownTest {
           ConfigFactory.parseString("akka.actor.provider = local")
               .withFallback(ConfigFactory.load()));
 
-  private final TestProbe<TidemarkNode.Command> node = KIT.createTestProbe();
+  private final TestProbe<NodeActor.Command> node = KIT.createTestProbe();
 
   @AfterAll
   static void stop() {
@@ -31,7 +31,7 @@ class ControlledShutdownTest {
   void a_node_ends_when_its_leaderships_are_handed_over() throws Exception {
     CompletableFuture<Done> end = controlledShutdown(new AtomicBoolean());
 
-    node.expectMessageClass(TidemarkNode.Leave.class).replyTo().tell(new BrokerNode.Left());
+    node.expectMessageClass(NodeActor.Leave.class).replyTo().tell(new BrokerNode.Left());
 
     end.get(60, TimeUnit.SECONDS);
   }

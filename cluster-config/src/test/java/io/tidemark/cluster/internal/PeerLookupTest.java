@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

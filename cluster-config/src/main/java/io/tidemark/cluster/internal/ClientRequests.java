@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.channel.ClientService;

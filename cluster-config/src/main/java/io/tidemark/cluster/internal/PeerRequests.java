@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;

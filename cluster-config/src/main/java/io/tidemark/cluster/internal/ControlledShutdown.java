@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import akka.Done;
 import akka.actor.Cancellable;
@@ -30,7 +30,7 @@ final class ControlledShutdown {
   }
 
   private final ActorSystem<?> system;
-  private final ActorRef<TidemarkNode.Command> node;
+  private final ActorRef<NodeActor.Command> node;
   private final int brokerId;
 
   /**
@@ -39,7 +39,7 @@ final class ControlledShutdown {
    */
   private final Duration timeout;
 
-  ControlledShutdown(ActorSystem<?> system, ActorRef<TidemarkNode.Command> node, int brokerId) {
+  ControlledShutdown(ActorSystem<?> system, ActorRef<NodeActor.Command> node, int brokerId) {
     this.system = system;
     this.node = node;
     this.brokerId = brokerId;
@@ -61,8 +61,8 @@ final class ControlledShutdown {
   CompletionStage<Done> run(BooleanSupplier isLast) {
     long since = System.nanoTime();
     CompletableFuture<End> end = new CompletableFuture<>();
-    AskPattern.<TidemarkNode.Command, BrokerNode.Left>ask(
-            node, TidemarkNode.Leave::new, timeout, system.scheduler())
+    AskPattern.<NodeActor.Command, BrokerNode.Left>ask(
+            node, NodeActor.Leave::new, timeout, system.scheduler())
         .whenComplete(
             (left, failure) -> end.complete(failure == null ? End.HANDED_OVER : End.UNANSWERED));
     Cancellable looking =

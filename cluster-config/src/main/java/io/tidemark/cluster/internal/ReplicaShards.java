@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -28,8 +28,8 @@ import java.util.regex.Pattern;
  * restarts after a crash has a new shard. Akka would place the old one only after the split-brain
  * resolver's margin.
  */
-final class ReplicaShards {
-  static final EntityTypeKey<ReplicaMessage> KEY =
+public final class ReplicaShards {
+  public static final EntityTypeKey<ReplicaMessage> KEY =
       EntityTypeKey.create(ReplicaMessage.class, "tidemark-replica");
 
   private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;

@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
@@ -14,8 +14,8 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.typed.Cluster;
 import akka.cluster.typed.Join;
-import io.tidemark.cluster.ClusterChoice.Decision;
-import io.tidemark.cluster.ClusterChoice.JoinState;
+import io.tidemark.cluster.internal.ClusterChoice.Decision;
+import io.tidemark.cluster.internal.ClusterChoice.JoinState;
 import io.tidemark.wire.ControlMessage;
 import java.time.Duration;
 import java.util.List;

@@ -1,9 +1,9 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.cluster.ClusterChoice.Decision;
-import io.tidemark.cluster.ClusterChoice.JoinState;
+import io.tidemark.cluster.internal.ClusterChoice.Decision;
+import io.tidemark.cluster.internal.ClusterChoice.JoinState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import io.tidemark.broker.actor.LogQuarantine;
 import io.tidemark.journal.Storage;

@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 

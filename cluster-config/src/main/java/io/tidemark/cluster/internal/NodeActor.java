@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /** The parent of a node's Tidemark actors: its broker, and its member of the controller quorum. */
-final class TidemarkNode extends AbstractBehavior<TidemarkNode.Command> {
+final class NodeActor extends AbstractBehavior<NodeActor.Command> {
 
   sealed interface Command {}
 
@@ -45,7 +45,7 @@ final class TidemarkNode extends AbstractBehavior<TidemarkNode.Command> {
   private Duration restart = FIRST_RESTART;
   private long startedAt;
 
-  private TidemarkNode(
+  private NodeActor(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       Behavior<BrokerMessage> broker,
@@ -62,7 +62,7 @@ final class TidemarkNode extends AbstractBehavior<TidemarkNode.Command> {
       Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
     return Behaviors.setup(
         context ->
-            Behaviors.withTimers(timers -> new TidemarkNode(context, timers, broker, controller)));
+            Behaviors.withTimers(timers -> new NodeActor(context, timers, broker, controller)));
   }
 
   private void startController() {

@@ -1,12 +1,19 @@
-package io.tidemark.cluster;
+package io.tidemark.cluster.internal;
 
 import com.typesafe.config.Config;
+import io.tidemark.channel.Connections;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.common.StorageException;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.journal.Storage;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
 import io.tidemark.quorum.QuorumSettings;
 import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.security.Quotas;
+import io.tidemark.security.SecuritySettings;
 import io.tidemark.settings.SettingsReader;
 import io.tidemark.wire.WireSerializer;
 import java.time.Duration;
@@ -46,6 +53,26 @@ public record TidemarkSettings(
   private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
   private static final int PREFERRED_FRAME_BYTES = (1 << 20) + (64 << 10);
   private static final int LAG_TIME_WARNING_MS = 5_000;
+
+  /**
+   * Checks the settings of a node, its storage and its clients.
+   *
+   * @throws IllegalArgumentException when one is wrong; names path, value and what is allowed
+   */
+  public static TidemarkSettings check(Config config) {
+    TidemarkClient.checkSettings(config);
+    TidemarkSettings settings = from(config);
+    DataChannels.checkSettings(config);
+    Connections.checkSettings(config);
+    new Quotas(config);
+    SecuritySettings.from(config).checkExposure(config);
+    try {
+      Storage.checkSettings(config);
+    } catch (StorageException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+    return settings;
+  }
 
   /**
    * @param config the actor system's whole configuration

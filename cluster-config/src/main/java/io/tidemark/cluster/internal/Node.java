@@ -1,0 +1,303 @@
+package io.tidemark.cluster.internal;
+
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.actor.typed.Props;
+import akka.cluster.UniqueAddress;
+import akka.cluster.typed.Cluster;
+import io.tidemark.broker.AclAuthorizer;
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.broker.actor.BrokerNode;
+import io.tidemark.broker.actor.LocalBroker;
+import io.tidemark.channel.Connections;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.channel.Proxies;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.journal.Storage;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.quorum.QuorumMember;
+import io.tidemark.security.RequestCount;
+import io.tidemark.security.RequestGate;
+import io.tidemark.security.SecuritySettings;
+import io.tidemark.wire.BrokerActors;
+import java.io.IOException;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds the parts of a node and connects them. Applications see it through {@code Tidemark};
+ * Tidemark's own modules use it directly.
+ */
+public final class Node implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+  private static final class Id extends ExtensionId<Node> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public Node createExtension(ActorSystem<?> system) {
+      return new Node(system);
+    }
+  }
+
+  private final ActorSystem<?> system;
+  private final TidemarkSettings settings;
+  private final Storage storage;
+  private final UUID incarnation;
+  private final String address;
+  private final ClusterView view;
+  private final RequestGate gate;
+  private final NodeReplicas replicas;
+  private final Liveness liveness;
+  private final ClientPorts clientPorts;
+  private final ActorRef<NodeActor.Command> actor;
+  private final TidemarkClient client;
+  private final BrokerApi broker;
+  private final FailoverLog failovers = new FailoverLog();
+  private final CompletableFuture<String> refusal = new CompletableFuture<>();
+  private final CompletableFuture<Void> registered = new CompletableFuture<>();
+
+  /** Only for {@code Tidemark.get}, which ends the actor system when the start fails. */
+  public static Node start(ActorSystem<?> system) {
+    return Id.INSTANCE.apply(system);
+  }
+
+  /**
+   * The node that {@code Tidemark.get} has started in this system.
+   *
+   * @throws IllegalStateException when there is none
+   */
+  public static Node of(ActorSystem<?> system) {
+    if (!system.hasExtension(Id.INSTANCE)) {
+      throw new IllegalStateException(
+          "No node runs in the actor system %s. Call Tidemark.get first".formatted(system.name()));
+    }
+    return Id.INSTANCE.apply(system);
+  }
+
+  private Node(ActorSystem<?> system) {
+    this.system = system;
+    this.settings = TidemarkSettings.check(system.settings().config());
+    settings.warnings().forEach(LOG::warn);
+    SecuritySettings security = SecuritySettings.from(system.settings().config());
+    security.checkExposure(system.settings().config()).forEach(LOG::warn);
+    this.storage = Storage.get(system);
+    List<PartitionId> lost = LostReplicas.in(storage, settings.brokerId());
+    UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
+    this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
+    this.address = BrokerAllocation.hostPort(unique.address());
+    this.view = new ClusterView(settings.brokerId(), incarnation);
+    this.gate = new RequestGate(new AclAuthorizer(security, view::image), view::topicOf);
+    this.replicas = new NodeReplicas(system, settings, storage, view, gate);
+    Proxies.forArtery(system);
+    this.liveness = new Liveness(Connections.get(system), this::peerDied);
+    DataChannels.get(system).listen(new PeerRequests(replicas.running()::find, view::image));
+    this.clientPorts = new ClientPorts(system);
+
+    this.actor =
+        system.systemActorOf(
+            NodeActor.create(
+                BrokerNode.create(brokerSetup(lost)), it -> replicas.start(address, it)),
+            "tidemark",
+            Props.empty());
+    this.client = TidemarkClient.connectByRemoting(system, List.of(address));
+    this.broker =
+        new LocalBroker(
+            system,
+            message -> actor.tell(new NodeActor.ToBroker(message)),
+            replicas.running(),
+            view::image,
+            gate);
+    // Until it has registered, this node may have no ACLs, or old ones.
+    clientPorts.serve(
+        settings.brokerId(),
+        broker,
+        security.authorization() ? registered : CompletableFuture.completedFuture(null));
+    CoordinatedShutdown.get(system)
+        .addTask(
+            CoordinatedShutdown.PhaseBeforeClusterShutdown(),
+            "tidemark-leave",
+            () ->
+                new ControlledShutdown(system, actor, settings.brokerId())
+                    .run(this::isLastOfVoters)
+                    .whenComplete((done, failure) -> replicas.stopStarting()));
+  }
+
+  /** Producers, readers and topics. */
+  public TidemarkClient client() {
+    return client;
+  }
+
+  /** This node's broker, for modules that bring other protocols, or management. */
+  public BrokerApi broker() {
+    return broker;
+  }
+
+  /** The actor system in which this node runs. */
+  public ActorSystem<?> system() {
+    return system;
+  }
+
+  /** This node's storage, for its metrics. */
+  public Storage storage() {
+    return storage;
+  }
+
+  /** Counts of the requests to this node since its start, by kind. */
+  public List<RequestCount> requests() {
+    return gate.counts();
+  }
+
+  /** This node's broker id. */
+  public int brokerId() {
+    return settings.brokerId();
+  }
+
+  /** Whether the controller has accepted this node, and the node knows a controller. */
+  public boolean isReady() {
+    return view.isReady();
+  }
+
+  /** Whether this node is the active controller, as far as it knows. Never waits. */
+  public boolean isController() {
+    return address.equals(view.controllerAddress());
+  }
+
+  /** Whether that {@code host:port} is the active controller's, as far as this node knows. */
+  public boolean isController(String hostAndPort) {
+    return hostAndPort.equals(view.controllerAddress());
+  }
+
+  /** The module {@code entities} writes it. */
+  public FailoverLog failovers() {
+    return failovers;
+  }
+
+  /**
+   * The observer gets the present metadata first, then all news. The lower half of a broker's
+   * incarnation is the {@code longUid} of its actor system.
+   */
+  public void observe(NodeObserver observer) {
+    view.observe(observer);
+  }
+
+  /** Forms the controller quorum with this node alone. */
+  public void createQuorum() {
+    if (settings.bootstrap() != QuorumMember.Bootstrap.MANUAL) {
+      throw new IllegalStateException(
+          "tidemark.controller.bootstrap is not 'manual': the voters form the quorum by themselves"
+              + " when all of them run");
+    }
+    if (!settings.voters().contains(address)) {
+      throw new IllegalStateException(
+          "this node calls itself %s, and tidemark.controller.voters has only %s"
+              .formatted(address, settings.voters()));
+    }
+    actor.tell(new NodeActor.CreateQuorum());
+  }
+
+  /** Completes when the directory has the data of another cluster. */
+  public CompletionStage<String> refused() {
+    return refusal;
+  }
+
+  /** The {@code host:port} for {@link TidemarkClient#connect}. */
+  public String clientAddress() {
+    return system.address().getHost().orElseThrow() + ":" + clientPorts.port();
+  }
+
+  /** Joins the Akka cluster of the active controller, or forms it. */
+  public void joinCluster(Runnable restartNode) {
+    system.systemActorOf(
+        ClusterJoin.create(
+            new ClusterJoin.Node(
+                settings.voters(),
+                view::controllerAddress,
+                () -> view.isRegistered(view.image()),
+                restartNode)),
+        ClusterJoin.NAME,
+        Props.empty());
+  }
+
+  private void peerDied(int brokerId, UUID ended) {
+    // Null while the constructor runs.
+    if (actor != null) {
+      actor.tell(new NodeActor.PeerDied(brokerId, ended));
+    }
+    view.processEnded(ended);
+  }
+
+  private BrokerNode.Setup brokerSetup(List<PartitionId> lost) {
+    RegisterBroker registration =
+        new RegisterBroker(
+            settings.brokerId(),
+            incarnation,
+            storage.directory().directoryId(),
+            storage.directory().identity().clusterId().orElse(null),
+            address,
+            liveness.port(),
+            settings.rack(),
+            settings.maxMessageBytes(),
+            storage.replicasAreComplete(),
+            lost,
+            clientPorts.kafkaAddress(),
+            clientPorts.port());
+    return new BrokerNode.Setup(
+        registration,
+        replicas::tell,
+        replicas.running(),
+        replicas.stored(),
+        new DamagedLogs(
+            storage,
+            settings.brokerId(),
+            system.dispatchers().lookup(DispatcherSelector.blocking())),
+        this::imageChanged,
+        view::controllerMoved,
+        settings.voters().size(),
+        settings.groups(),
+        new PeerLookup(new BrokerActors(system), view::image),
+        gate,
+        refusal::complete);
+  }
+
+  private void imageChanged(MetadataImage newer) {
+    view.imageChanged(newer);
+    if (!registered.isDone() && view.isRegistered(newer)) {
+      acceptStart(newer.clusterId());
+    }
+    liveness.watch(view.peersIn(newer));
+  }
+
+  /**
+   * The controller knows now how the last run ended. So the directory may take note of this run and
+   * of the cluster's id.
+   */
+  private void acceptStart(UUID clusterId) {
+    registered.complete(null);
+    try {
+      storage.directory().acceptStart();
+      storage.directory().recordCluster(clusterId);
+    } catch (IOException e) {
+      LOG.warn("Cannot write the start of this run to {}", storage.directory().path(), e);
+    }
+  }
+
+  private boolean isLastOfVoters() {
+    return LastVoter.isLast(
+        address,
+        settings.voters(),
+        view.controllerAddress(),
+        view.image().brokers().values(),
+        liveness.dead());
+  }
+}

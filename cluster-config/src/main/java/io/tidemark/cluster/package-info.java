@@ -1,0 +1,5 @@
+/**
+ * Runs a node of Tidemark in an actor system. Start at {@link io.tidemark.cluster.Tidemark}, which
+ * starts the node and gives its client.
+ */
+package io.tidemark.cluster;
