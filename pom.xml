@@ -68,6 +68,7 @@
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
     <slf4j.version>2.0.18</slf4j.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jackson.version>2.23.1</jackson.version>
     <zstd.version>1.6.0-1</zstd.version>
@@ -350,6 +351,11 @@
         <version>${jackson.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>${jspecify.version}</version>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>

@@ -14,22 +14,22 @@ import java.util.concurrent.CompletionStage;
  * TopicException}.
  */
 public final class AclAdmin {
-  private final TidemarkClient client;
+  private final MetadataClient metadata;
 
-  AclAdmin(TidemarkClient client) {
-    this.client = client;
+  AclAdmin(MetadataClient metadata) {
+    this.metadata = metadata;
   }
 
   /** Adds up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Existing ones are ignored. */
   public CompletionStage<Void> create(List<Acl> acls) {
-    return client
+    return metadata
         .require(null, new ControllerRequest.AlterAcls(acls, List.of()))
         .thenApply(done -> null);
   }
 
   /** Deletes up to {@value Acl#MAX_PER_MESSAGE} rules in one step. Unknown ones are ignored. */
   public CompletionStage<Void> delete(List<Acl> acls) {
-    return client
+    return metadata
         .require(null, new ControllerRequest.AlterAcls(List.of(), acls))
         .thenApply(done -> null);
   }
@@ -41,7 +41,7 @@ public final class AclAdmin {
 
   private CompletionStage<List<Acl>> list(List<Acl> known) {
     Acl after = known.isEmpty() ? null : known.get(known.size() - 1);
-    return client
+    return metadata
         .require(null, new ControllerRequest.ListAcls(after))
         .thenCompose(
             response -> {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * dead-letter topic. Not thread-safe.
  */
 final class BadRecords {
-  private static final Logger LOG = LoggerFactory.getLogger(Consumer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
 
   /** Limits the rate of log lines, because a topic may have very many such records. */
   private static final long LOG_NANOS = 1_000_000_000;

@@ -5,7 +5,7 @@ import org.slf4j.LoggerFactory;
 
 /** Calls the application's callbacks. */
 final class Callbacks {
-  private static final Logger LOG = LoggerFactory.getLogger(Producer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.PRODUCER);
 
   private Callbacks() {}
 

@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.tidemark.settings.SettingsReader;
+import io.tidemark.client.internal.CommitterConfig;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -14,21 +14,14 @@ import java.util.Objects;
  */
 public final class CommitterSettings {
   /** Path of the settings in an actor system's configuration. */
-  public static final String CONFIG_PATH = "tidemark.committer";
-
-  private static final String PATH = CONFIG_PATH + ".";
+  public static final String CONFIG_PATH = CommitterConfig.CONFIG_PATH;
 
   private final Config config;
-  private final int maxBatch;
-  private final Duration maxInterval;
+  private final CommitterConfig checked;
 
   private CommitterSettings(Config config) {
     this.config = config;
-    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.maxBatch = read.number(PATH + "max-batch", 1, 1_000_000);
-    this.maxInterval =
-        Duration.ofMillis(
-            read.millis(PATH + "max-interval", Duration.ofMillis(1), Duration.ofHours(1)));
+    this.checked = new CommitterConfig(config);
   }
 
   /** Reads {@code tidemark.committer} from the configuration of the client's actor system. */
@@ -58,10 +51,10 @@ public final class CommitterSettings {
   }
 
   int maxBatch() {
-    return maxBatch;
+    return checked.maxBatch();
   }
 
   Duration maxInterval() {
-    return maxInterval;
+    return checked.maxInterval();
   }
 }

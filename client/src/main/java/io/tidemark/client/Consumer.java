@@ -118,7 +118,8 @@ public final class Consumer {
    */
   public static <T> Source<T, Control> restartOnFailures(
       RestartSettings settings, Supplier<Source<T, Control>> consumer) {
-    return ConsumerRestarts.source(settings, consumer);
+    return ConsumerRestarts.<T, Control>source(settings, consumer, Control::shutdown)
+        .mapMaterializedValue(RestartsControl::new);
   }
 
   private static <K, V> DeserializeStage<K, V, CommittableMessage<K, V>> committable(
@@ -195,6 +196,25 @@ public final class Consumer {
     @Override
     public CompletionStage<Done> isShutdown() {
       return ended.copy();
+    }
+  }
+
+  private record RestartsControl(CompletionStage<ConsumerRestarts<Control>> restarts)
+      implements Control {
+    @Override
+    public CompletionStage<Done> stop() {
+      return restarts.thenCompose(it -> it.end(Control::stop));
+    }
+
+    @Override
+    public CompletionStage<Done> shutdown() {
+      return restarts.thenCompose(it -> it.end(Control::shutdown));
+    }
+
+    @Override
+    public CompletionStage<Done> isShutdown() {
+      return restarts.thenCompose(
+          it -> it.streamEnded().thenCompose(done -> it.askCurrent(Control::isShutdown)));
     }
   }
 }

@@ -91,6 +91,19 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       FetchMemory memory,
       CompletableFuture<Done> ended) {}
 
+  /** Turns the calls of offsets into commands. */
+  record Mailbox(ActorRef<Command> actor) implements ConsumerHandle.Receiver {
+    @Override
+    public void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) {
+      actor.tell(new Commit(offsets, result));
+    }
+
+    @Override
+    public void transactionEnded(List<CommittedOffset> offsets, Throwable failure) {
+      actor.tell(new TransactionEnded(offsets, failure));
+    }
+  }
+
   private static final Duration TICK = Duration.ofMillis(50);
 
   /** A failure reaches the stream's committer and its source in any order. */
@@ -387,12 +400,19 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     if (handle == null) {
       handle =
           new ConsumerHandle(
-              getContext().getSelf(),
+              new Mailbox(getContext().getSelf()),
               setup.ended(),
               setup.settings(),
               new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
     }
-    PartitionFeed feed = new PartitionFeed(partition, topicId, start, setup, handle);
+    boolean commitsAlone =
+        setup.subscription() instanceof Subscription.Assignment && setup.commits() != Commits.NONE;
+    PartitionFeed feed =
+        new PartitionFeed(
+            partition,
+            topicId,
+            start,
+            new PartitionFeed.Shared(handle, setup.memory(), commitsAlone));
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
           new GroupException(

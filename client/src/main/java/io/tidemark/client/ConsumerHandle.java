@@ -1,7 +1,6 @@
 package io.tidemark.client;
 
 import akka.Done;
-import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest;
@@ -17,10 +16,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param ended completes when the consumer ends
  */
 record ConsumerHandle(
-    ActorRef<ConsumerActor.Command> actor,
+    Receiver consumer,
     CompletableFuture<Done> ended,
     ConsumerSettings<?, ?> settings,
     Membership membership) {
+
+  /** The consumer that read the offsets. Any thread may call it. */
+  interface Receiver {
+    void commit(List<CommittedOffset> offsets, CompletableFuture<Done> result);
+
+    /**
+     * @param failure null when the transaction has committed the offsets
+     */
+    void transactionEnded(List<CommittedOffset> offsets, Throwable failure);
+  }
+
   /**
    * The consumer's one membership in its group, for transactions.
    *
@@ -42,13 +52,21 @@ record ConsumerHandle(
               "the consumer has already ended; commit offsets before it ends"));
       return result;
     }
-    actor.tell(new ConsumerActor.Commit(offsets, result));
+    consumer.commit(offsets, result);
     return result.orTimeout(settings.commitTimeoutMs() + MARGIN_MS, TimeUnit.MILLISECONDS);
   }
 
   void transactionEnded(List<CommittedOffset> offsets, TransactionResult result) {
-    Throwable failure = Transactional.failureOf(result);
+    Throwable failure = failureOf(result);
     membership.abandoned().compareAndSet(false, failure != null);
-    actor.tell(new ConsumerActor.TransactionEnded(offsets, failure));
+    consumer.transactionEnded(offsets, failure);
+  }
+
+  /** Null for a committed transaction. */
+  static Throwable failureOf(TransactionResult result) {
+    if (result instanceof TransactionResult.Aborted aborted) {
+      return aborted.reason();
+    }
+    return result instanceof TransactionResult.Unknown unknown ? unknown.reason() : null;
   }
 }

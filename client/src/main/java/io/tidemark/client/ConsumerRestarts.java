@@ -8,8 +8,7 @@ import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.Consumer.Control;
-import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.client.internal.Failures;
 import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,32 +22,38 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: the stream always completes after a stop. Normally the consumer completes it by
  * draining. During a back-off, or if the drain fails, the kill switch completes it.
+ *
+ * @param <C> the control of one run of the consumer
  */
-final class ConsumerRestarts {
-  private static final Logger LOG = LoggerFactory.getLogger(Consumer.class);
+final class ConsumerRestarts<C> {
+  private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
 
+  private final Function<C, CompletionStage<Done>> shutdown;
   private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
 
   /**
    * The latest consumer; null before the first. After a failure it may still be leaving its group.
    */
-  private Control current;
+  private C current;
 
   private boolean isRunning;
   private boolean isStopped;
 
-  private ConsumerRestarts() {}
-
-  static <T> Source<T, Control> source(
-      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
-    return Source.<T, ConsumerRestarts>fromMaterializer(
-            (materializer, attributes) -> new ConsumerRestarts().restart(settings, consumer))
-        .mapMaterializedValue(RestartsControl::new);
+  private ConsumerRestarts(Function<C, CompletionStage<Done>> shutdown) {
+    this.shutdown = shutdown;
   }
 
-  private <T> Source<T, ConsumerRestarts> restart(
-      RestartSettings settings, Supplier<Source<T, Control>> consumer) {
+  static <T, C> Source<T, CompletionStage<ConsumerRestarts<C>>> source(
+      RestartSettings settings,
+      Supplier<Source<T, C>> consumer,
+      Function<C, CompletionStage<Done>> shutdown) {
+    return Source.<T, ConsumerRestarts<C>>fromMaterializer(
+        (materializer, attributes) -> new ConsumerRestarts<>(shutdown).restart(settings, consumer));
+  }
+
+  private <T> Source<T, ConsumerRestarts<C>> restart(
+      RestartSettings settings, Supplier<Source<T, C>> consumer) {
     return RestartSource.onFailuresWithBackoff(
             withoutWarning(settings), () -> consumer.get().watchTermination(this::started))
         .via(kill.flow())
@@ -68,7 +73,7 @@ final class ConsumerRestarts {
   }
 
   private static void warn(Throwable thrown) {
-    Throwable failure = RequestRetrier.cause(thrown);
+    Throwable failure = Failures.cause(thrown);
     if (failure instanceof SerializationException bad) {
       LOG.warn(
           "Within restartOnFailures, a consumer has failed at a bad record of topic {}",
@@ -78,7 +83,7 @@ final class ConsumerRestarts {
     }
   }
 
-  private synchronized NotUsed started(Control consumer, CompletionStage<Done> end) {
+  private synchronized NotUsed started(C consumer, CompletionStage<Done> end) {
     current = consumer;
     isRunning = true;
     end.whenComplete(
@@ -91,9 +96,9 @@ final class ConsumerRestarts {
     return NotUsed.getInstance();
   }
 
-  private synchronized void failed(Control consumer) {
+  private synchronized void failed(C consumer) {
     // A consumer that was stopped does not leave its group by itself.
-    consumer.shutdown();
+    shutdown.apply(consumer);
     if (current == consumer) {
       isRunning = false;
       if (isStopped) {
@@ -102,7 +107,7 @@ final class ConsumerRestarts {
     }
   }
 
-  private synchronized CompletionStage<Done> end(Function<Control, CompletionStage<Done>> how) {
+  synchronized CompletionStage<Done> end(Function<C, CompletionStage<Done>> how) {
     isStopped = true;
     if (!isRunning) {
       kill.shutdown();
@@ -110,28 +115,13 @@ final class ConsumerRestarts {
     return askCurrent(how);
   }
 
-  private synchronized CompletionStage<Done> askCurrent(
-      Function<Control, CompletionStage<Done>> question) {
+  synchronized CompletionStage<Done> askCurrent(Function<C, CompletionStage<Done>> question) {
     return current == null
         ? CompletableFuture.completedFuture(Done.getInstance())
         : question.apply(current);
   }
 
-  private record RestartsControl(CompletionStage<ConsumerRestarts> restarts) implements Control {
-    @Override
-    public CompletionStage<Done> stop() {
-      return restarts.thenCompose(it -> it.end(Control::stop));
-    }
-
-    @Override
-    public CompletionStage<Done> shutdown() {
-      return restarts.thenCompose(it -> it.end(Control::shutdown));
-    }
-
-    @Override
-    public CompletionStage<Done> isShutdown() {
-      return restarts.thenCompose(
-          it -> it.streamEnded.thenCompose(done -> it.askCurrent(Control::isShutdown)));
-    }
+  CompletionStage<Done> streamEnded() {
+    return streamEnded;
   }
 }

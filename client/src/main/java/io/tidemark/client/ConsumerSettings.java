@@ -3,13 +3,11 @@ package io.tidemark.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.channel.DataChannels;
+import io.tidemark.client.internal.ConsumerConfig;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.protocol.GroupRequests;
 import io.tidemark.serialization.Deserializer;
-import io.tidemark.settings.SettingsReader;
 import io.tidemark.wire.WireSerializer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -22,9 +20,7 @@ import java.util.function.Consumer;
  */
 public final class ConsumerSettings<K, V> {
   /** Path of the settings in an actor system's configuration. */
-  public static final String CONFIG_PATH = "tidemark.consumer";
-
-  private static final String PATH = CONFIG_PATH + ".";
+  public static final String CONFIG_PATH = ConsumerConfig.CONFIG_PATH;
 
   /** Where reading continues when the next offset is missing in the log. */
   public enum OffsetReset {
@@ -49,19 +45,7 @@ public final class ConsumerSettings<K, V> {
   private final Deserializer<V> values;
   private final Config config;
   private final Consumer<ConsumerEvent> listener;
-  private final String groupId;
-  private final String rack;
-  private final IsolationLevel isolation;
-  private final OffsetReset offsetReset;
-  private final BadRecords badRecords;
-  private final String deadLetterTopic;
-  private final int fetchMaxBytes;
-  private final int prefetch;
-  private final long bufferMemory;
-  private final int heartbeatIntervalMs;
-  private final int sessionTimeoutMs;
-  private final int drainTimeoutMs;
-  private final int commitTimeoutMs;
+  private final ConsumerConfig checked;
 
   private ConsumerSettings(
       TidemarkClient client,
@@ -74,54 +58,7 @@ public final class ConsumerSettings<K, V> {
     this.values = values;
     this.config = config;
     this.listener = listener;
-    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.groupId = read.text(PATH + "group-id");
-    this.rack = read.text(PATH + "rack");
-    this.isolation =
-        IsolationLevel.valueOf(
-            read.oneOf(PATH + "isolation-level", List.of("read_uncommitted", "read_committed"))
-                .toUpperCase(Locale.ROOT));
-    this.offsetReset =
-        OffsetReset.valueOf(
-            read.oneOf(PATH + "offset-reset", List.of("earliest", "latest", "fail"))
-                .toUpperCase(Locale.ROOT));
-    this.badRecords =
-        BadRecords.valueOf(
-            read.oneOf(PATH + "bad-records", List.of("stop", "skip", "dead-letter"))
-                .toUpperCase(Locale.ROOT)
-                .replace('-', '_'));
-    this.deadLetterTopic = read.text(PATH + "dead-letter-topic");
-    if (badRecords == BadRecords.DEAD_LETTER && deadLetterTopic.isEmpty()) {
-      throw new IllegalArgumentException(
-          PATH + "dead-letter-topic is empty, but bad-records = dead-letter needs a topic");
-    }
-    this.fetchMaxBytes = (int) read.bytes(PATH + "fetch-max-bytes", 1 << 10, 1 << 30);
-    this.prefetch = read.number(PATH + "prefetch", 1, 1_000);
-    this.bufferMemory = read.bytes(PATH + "buffer-memory", 1 << 20, 1L << 40);
-    this.sessionTimeoutMs =
-        (int)
-            read.millis(
-                PATH + "session-timeout",
-                Duration.ofMillis(GroupRequests.MIN_SESSION_TIMEOUT_MS),
-                Duration.ofMillis(GroupRequests.MAX_SESSION_TIMEOUT_MS));
-    this.heartbeatIntervalMs =
-        (int)
-            read.millis(
-                PATH + "heartbeat-interval",
-                Duration.ofMillis(50),
-                Duration.ofMillis(sessionTimeoutMs / 2));
-    this.drainTimeoutMs =
-        (int) read.millis(PATH + "drain-timeout", Duration.ZERO, Duration.ofHours(1));
-    this.commitTimeoutMs =
-        (int) read.millis(PATH + "commit-timeout", Duration.ofSeconds(1), Duration.ofHours(1));
-  }
-
-  /**
-   * @param config the configuration of an actor system
-   * @throws IllegalArgumentException when a setting is wrong
-   */
-  static void check(Config config) {
-    new ConsumerSettings<>(null, null, null, config.getConfig(CONFIG_PATH), event -> {});
+    this.checked = new ConsumerConfig(config);
   }
 
   /** Reads {@code tidemark.consumer} from the configuration of the client's actor system. */
@@ -262,7 +199,7 @@ public final class ConsumerSettings<K, V> {
   }
 
   IsolationLevel isolation() {
-    return isolation;
+    return checked.isolation();
   }
 
   TidemarkClient client() {
@@ -282,23 +219,23 @@ public final class ConsumerSettings<K, V> {
   }
 
   String groupId() {
-    return groupId;
+    return checked.groupId();
   }
 
   String rack() {
-    return rack;
+    return checked.rack();
   }
 
   OffsetReset offsetReset() {
-    return offsetReset;
+    return OffsetReset.valueOf(checked.offsetReset().toUpperCase(Locale.ROOT));
   }
 
   BadRecords badRecords() {
-    return badRecords;
+    return BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
   String deadLetterTopic() {
-    return deadLetterTopic;
+    return checked.deadLetterTopic();
   }
 
   /**
@@ -306,30 +243,30 @@ public final class ConsumerSettings<K, V> {
    */
   int fetchMaxBytes() {
     int frame = DataChannels.largestMessage(client.config());
-    return Math.min(fetchMaxBytes, frame - WireSerializer.OVERHEAD_BYTES);
+    return Math.min(checked.fetchMaxBytes(), frame - WireSerializer.OVERHEAD_BYTES);
   }
 
   int prefetch() {
-    return prefetch;
+    return checked.prefetch();
   }
 
   long bufferMemory() {
-    return bufferMemory;
+    return checked.bufferMemory();
   }
 
   int heartbeatIntervalMs() {
-    return heartbeatIntervalMs;
+    return checked.heartbeatIntervalMs();
   }
 
   int sessionTimeoutMs() {
-    return sessionTimeoutMs;
+    return checked.sessionTimeoutMs();
   }
 
   int drainTimeoutMs() {
-    return drainTimeoutMs;
+    return checked.drainTimeoutMs();
   }
 
   int commitTimeoutMs() {
-    return commitTimeoutMs;
+    return checked.commitTimeoutMs();
   }
 }

@@ -11,7 +11,7 @@ import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import io.tidemark.client.PartitionFeed.Fetched;
-import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.client.internal.Failures;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 
@@ -167,7 +167,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     private void resume(Throwable notSent) {
       awaitsDeadLetter = false;
       if (notSent != null) {
-        failStage(RequestRetrier.cause(notSent));
+        failStage(Failures.cause(notSent));
       } else {
         emitNext();
       }

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.RecordParts;
 import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.record.RecordBatch;
@@ -97,8 +98,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         offset + 1 == batchEnd ? hiddenEnd : offset + 1,
         leaderEpoch,
         reader.timestamp(),
-        RecordPart.KEY.deserialize(keys, topic, partition, offset, reader.key()),
-        RecordPart.VALUE.deserialize(values, topic, partition, offset, reader.value()),
+        RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, reader.key()),
+        RecordParts.deserialize(RecordPart.VALUE, values, topic, partition, offset, reader.value()),
         reader.headers());
   }
 

@@ -1,8 +1,9 @@
 package io.tidemark.client;
 
+import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.client.internal.Failures;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.protocol.CommittedOffset;
@@ -33,16 +34,24 @@ final class GroupAdmin {
   /** Number of parallel look-ups of log ends. */
   private static final int PARALLELISM = 16;
 
-  private final TidemarkClient client;
+  private final ActorSystem<?> system;
+  private final MetadataClient metadata;
+  private final PartitionReaders readers;
   private final GroupCoordinatorClient groups;
 
-  GroupAdmin(TidemarkClient client, GroupCoordinatorClient groups) {
-    this.client = client;
+  GroupAdmin(
+      ActorSystem<?> system,
+      MetadataClient metadata,
+      PartitionReaders readers,
+      GroupCoordinatorClient groups) {
+    this.system = system;
+    this.metadata = metadata;
+    this.readers = readers;
     this.groups = groups;
   }
 
   CompletionStage<SortedMap<String, GroupState>> list() {
-    return client
+    return metadata
         .describeTopic(TopicName.GROUPS)
         .thenCompose(
             topic -> {
@@ -77,8 +86,7 @@ final class GroupAdmin {
         .committedOffsets(groupId)
         .thenCompose(
             offsets ->
-                client
-                    .admin()
+                metadata
                     .listTopics()
                     .thenCompose(
                         topics -> {
@@ -101,7 +109,7 @@ final class GroupAdmin {
         .ask(new DescribeGroup(groupId), GroupDescribed.class)
         .exceptionallyCompose(
             thrown ->
-                RequestRetrier.cause(thrown) instanceof GroupException it
+                Failures.cause(thrown) instanceof GroupException it
                         && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
                     ? CompletableFuture.completedFuture(
                         new GroupDescribed(
@@ -135,14 +143,14 @@ final class GroupAdmin {
     return Source.from(offsets)
         .filter(it -> names.containsKey(it.partition().topicId()))
         .mapAsync(PARALLELISM, it -> progress(named(it.partition(), names), it.offset()))
-        .runForeach(it -> all.put(it.getKey(), it.getValue()), client.system())
+        .runForeach(it -> all.put(it.getKey(), it.getValue()), system)
         .thenApply(done -> Collections.unmodifiableSortedMap(all));
   }
 
   private CompletionStage<Map.Entry<TopicPartition, GroupDescription.Progress>> progress(
       TopicPartition partition, long committed) {
-    return client
-        .reader(partition.topic(), partition.partition())
+    return readers
+        .ofLeader(partition.topic(), partition.partition())
         .thenCompose(reader -> reader.latest().whenComplete((latest, failure) -> reader.close()))
         .thenApply(
             latest -> Map.entry(partition, new GroupDescription.Progress(committed, latest)));
@@ -153,8 +161,8 @@ final class GroupAdmin {
     List<String> topics =
         requestedOffsets.keySet().stream().map(TopicPartition::topic).distinct().toList();
     return Source.from(topics)
-        .mapAsync(PARALLELISM, client::describeTopic)
-        .runWith(Sink.seq(), client.system())
+        .mapAsync(PARALLELISM, metadata::describeTopic)
+        .runWith(Sink.seq(), system)
         .thenCompose(
             described -> {
               Map<String, TopicDescription> byName = new HashMap<>();

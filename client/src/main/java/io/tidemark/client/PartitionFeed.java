@@ -39,6 +39,13 @@ final class PartitionFeed {
   record Fetched(
       PartitionFeed feed, FetchedRecords records, long lastOffset, FetchMemory.Share share) {}
 
+  /**
+   * The same for all feeds of a consumer.
+   *
+   * @param commitsAlone whether it commits offsets of partitions that were assigned by hand
+   */
+  record Shared(ConsumerHandle consumer, FetchMemory memory, boolean commitsAlone) {}
+
   private final TopicPartition partition;
   private final Start start;
   private final TidemarkClient client;
@@ -65,23 +72,16 @@ final class PartitionFeed {
   /**
    * @param topicId null when the group did not provide it
    */
-  PartitionFeed(
-      TopicPartition partition,
-      UUID topicId,
-      Start start,
-      ConsumerActor.Setup setup,
-      ConsumerHandle consumer) {
+  PartitionFeed(TopicPartition partition, UUID topicId, Start start, Shared shared) {
     this.partition = partition;
     this.id = topicId == null ? null : new PartitionId(topicId, partition.partition());
     this.start = start;
-    this.settings = setup.settings();
+    this.settings = shared.consumer().settings();
     this.client = settings.client();
     this.fetchMaxBytes = settings.fetchMaxBytes();
-    this.memory = setup.memory();
-    this.consumer = consumer;
-    this.commitsAlone =
-        setup.subscription() instanceof Subscription.Assignment
-            && setup.commits() != ConsumerActor.Commits.NONE;
+    this.memory = shared.memory();
+    this.consumer = shared.consumer();
+    this.commitsAlone = shared.commitsAlone();
     this.kill = KillSwitches.shared(partition.toString());
   }
 
@@ -148,7 +148,9 @@ final class PartitionFeed {
       return Source.empty();
     }
     return Source.completionStageSource(
-            client.retryingReader(partition, settings).thenApply(this::fetches))
+            client
+                .retryingReader(partition, settings.rack(), settings.isolation())
+                .thenApply(this::fetches))
         .mapMaterializedValue(used -> notUsed());
   }
 

@@ -2,29 +2,18 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
-import akka.actor.typed.ActorRef;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ProducerMessage.Result;
-import io.tidemark.client.core.OutgoingRecord;
-import io.tidemark.client.core.QueueItem;
-import io.tidemark.client.internal.BufferMemory;
-import io.tidemark.client.internal.RequestRetrier;
-import io.tidemark.client.internal.SendQueue;
-import io.tidemark.common.ErrorCode;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.serialization.RecordPart;
+import io.tidemark.client.internal.Failures;
 import io.tidemark.serialization.SerializationException;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Writes records to topics. Thread-safe. With acks=all, each record is written exactly once,
@@ -37,29 +26,17 @@ import java.util.function.Function;
  * completes the results, so use the {@code Async} methods of a stage for slow work.
  */
 public final class Producer<K, V> {
-  private static final Executor LATER =
-      CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final ProducerSettings<K, V> settings;
-  private final TidemarkClient client;
-  private final BufferMemory memory;
-  private final Map<String, Topic> topics = new ConcurrentHashMap<>();
+  private final RecordSender<K, V> sender;
+  private final Supplier<CompletionStage<Done>> closeAtShutdown = this::close;
 
   /** Null without a transactional id. */
   private final Transactor transactor;
 
-  record Topic(SendQueue sends, ActorRef<ProducerActor.Command> actor) {
-    void add(QueueItem item) {
-      if (sends.add(item)) {
-        actor.tell(new ProducerActor.TakeSends());
-      }
-    }
-  }
-
   private Producer(ProducerSettings<K, V> settings) {
     this.settings = settings;
-    this.client = settings.client();
-    this.memory = new BufferMemory(settings.bufferMemory());
+    this.sender = new RecordSender<>(settings);
     this.transactor = settings.transactionalId().isEmpty() ? null : new Transactor(settings);
   }
 
@@ -70,7 +47,7 @@ public final class Producer<K, V> {
    */
   public static <K, V> Producer<K, V> create(ProducerSettings<K, V> settings) {
     Producer<K, V> producer = new Producer<>(settings);
-    settings.client().opened(producer);
+    settings.client().opened(producer.closeAtShutdown);
     return producer;
   }
 
@@ -118,7 +95,9 @@ public final class Producer<K, V> {
         .mapAsync(
             1,
             message ->
-                then(sendWithRoom(message.record(), null), it -> new InFlight<>(message, it)))
+                then(
+                    sender.sendWithRoom(message.record(), UnaryOperator.identity(), null),
+                    it -> new InFlight<>(message, it)))
         .mapAsync(
             settings.parallelism(),
             sent -> then(sent.result(), written -> new Result<>(written, sent.message())));
@@ -148,7 +127,7 @@ public final class Producer<K, V> {
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
     PendingSend result = new PendingSend();
-    RuntimeException refusal = offer(record, result, null);
+    RuntimeException refusal = sender.offer(record, result, null);
     if (refusal != null) {
       result.completeExceptionally(refusal);
     }
@@ -163,9 +142,10 @@ public final class Producer<K, V> {
    * system has ended.
    */
   public void send(ProducerRecord<K, V> record, SendCallback callback) {
-    RuntimeException refusal = offer(record, Objects.requireNonNull(callback, "callback"), null);
+    RuntimeException refusal =
+        sender.offer(record, Objects.requireNonNull(callback, "callback"), null);
     if (refusal != null) {
-      refuse(callback, refusal);
+      sender.refuse(callback, refusal);
     }
   }
 
@@ -193,156 +173,12 @@ public final class Producer<K, V> {
       throw new IllegalStateException(
           "the producer has no transactional id; call withTransactionalId on its settings");
     }
-    Transaction<K, V> transaction = new Transaction<>(this);
+    Transaction<K, V> transaction = new Transaction<>(sender);
     CompletionStage<TransactionResult> result = transactor.run(transaction);
     CompletableFuture.completedFuture(transaction)
         .thenCompose(it -> body.apply(it).thenRun(() -> {}))
-        .whenComplete((done, failure) -> transaction.close(RequestRetrier.cause(failure)));
+        .whenComplete((done, failure) -> transaction.close(Failures.cause(failure)));
     return result;
-  }
-
-  /**
-   * Calls the callback a moment later. A caller that repeats a rejected record immediately would
-   * otherwise keep all threads busy, and the actor that frees the memory could not run.
-   */
-  void refuse(SendCallback callback, RuntimeException refusal) {
-    LATER.execute(
-        () -> {
-          try {
-            client.executor().execute(() -> Callbacks.tell(callback, null, refusal));
-          } catch (RejectedExecutionException e) {
-            Callbacks.tell(callback, null, refusal);
-          }
-        });
-  }
-
-  /** Returns null if the callback will be called, otherwise the reason why it will not. */
-  RuntimeException offer(
-      ProducerRecord<K, V> record, SendCallback callback, Transaction<K, V> transaction) {
-    try {
-      OutgoingRecord outgoing = serialized(record, callback);
-      if (!memory.tryReserve(outgoing.bytes)) {
-        return bufferFullFailure(record, outgoing.bytes);
-      }
-      return hand(record, outgoing, transaction);
-    } catch (RuntimeException e) {
-      return e;
-    }
-  }
-
-  /** Completes when the record is accepted; fails when it will never be sent. */
-  CompletionStage<PendingSend> sendWithRoom(
-      ProducerRecord<K, V> record, Transaction<K, V> transaction) {
-    PendingSend written = new PendingSend();
-    OutgoingRecord outgoing;
-    try {
-      outgoing = serialized(record, transaction == null ? written : transaction.counting(written));
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
-    if (outgoing.bytes > memory.limit()) {
-      return CompletableFuture.failedFuture(bufferFullFailure(record, outgoing.bytes));
-    }
-    CompletableFuture<PendingSend> result = new CompletableFuture<>();
-    memory
-        .reserve(outgoing.bytes)
-        .thenAccept(
-            granted -> {
-              RuntimeException refusal =
-                  granted
-                      ? hand(record, outgoing, transaction)
-                      : bufferFullFailure(record, outgoing.bytes);
-              if (refusal == null) {
-                result.complete(written);
-              } else {
-                result.completeExceptionally(refusal);
-              }
-            });
-    return result;
-  }
-
-  private OutgoingRecord serialized(ProducerRecord<K, V> record, SendCallback callback) {
-    String topic = record.topic();
-    int partition = record.partition();
-    return new OutgoingRecord(
-        partition,
-        record.timestamp(),
-        RecordPart.KEY.serialize(settings.keys(), topic, partition, record.key()),
-        RecordPart.VALUE.serialize(settings.values(), topic, partition, record.value()),
-        record.headers(),
-        callback);
-  }
-
-  /** Passes the record to its topic's actor, which will complete it. Returns null then. */
-  private RuntimeException hand(
-      ProducerRecord<K, V> record, OutgoingRecord outgoing, Transaction<K, V> transaction) {
-    try {
-      if (transaction != null) {
-        transaction.add(topic(record.topic()), outgoing);
-      } else if (transactor == null) {
-        topic(record.topic()).add(outgoing);
-      } else {
-        throw refusal(record, "a producer with a transactional id writes only within transact");
-      }
-      return null;
-    } catch (RuntimeException e) {
-      memory.release(outgoing.bytes);
-      return e instanceof ProducerException ? e : refusal(record, e.toString());
-    }
-  }
-
-  /** Fails a record of a transaction that could not begin. */
-  void drop(OutgoingRecord record, Throwable reason) {
-    Callbacks.tell((SendCallback) record.callback, null, reason);
-    memory.release(record.bytes);
-  }
-
-  private Topic topic(String topic) {
-    Topic known = topics.get(topic);
-    return known != null
-        ? known
-        : topics.computeIfAbsent(
-            topic,
-            name -> {
-              String problem = problemOf(name);
-              if (problem != null) {
-                throw new ProducerException(
-                    ErrorCode.INVALID_TOPIC_EXCEPTION, name, -1, false, problem);
-              }
-              SendQueue sends = new SendQueue();
-              return new Topic(sends, client.startProducer(name, sends, settings.core(), memory));
-            });
-  }
-
-  private static String problemOf(String topic) {
-    return TopicName.isInternal(topic)
-        ? "only brokers can write to the internal topic '" + topic + "'"
-        : TopicName.problemOf(topic);
-  }
-
-  private ProducerException bufferFullFailure(ProducerRecord<?, ?> record, long size) {
-    if (size > memory.limit()) {
-      return new ProducerException(
-          ErrorCode.MESSAGE_TOO_LARGE,
-          record.topic(),
-          record.partition(),
-          false,
-          "the record needs %d bytes, but tidemark.producer.buffer-memory is only %d"
-              .formatted(size, memory.limit()));
-    }
-    return memory.isClosed()
-        ? new ProducerException(
-            ErrorCode.PRODUCER_CLOSED,
-            record.topic(),
-            record.partition(),
-            false,
-            "the producer is closed")
-        : new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
-  }
-
-  private static ProducerException refusal(ProducerRecord<?, ?> record, String reason) {
-    return new ProducerException(
-        ErrorCode.INVALID_REQUEST, record.topic(), record.partition(), false, reason);
   }
 
   /**
@@ -350,20 +186,7 @@ public final class Producer<K, V> {
    * This does not cover transactions that have not begun; wait for their results.
    */
   public CompletionStage<Done> flush() {
-    synchronized (topics) {
-      CompletionStage<Void> flushed =
-          memory.isClosed()
-              ? memory.close()
-              : CompletableFuture.allOf(
-                  topics.values().stream().map(Producer::flush).toArray(CompletableFuture[]::new));
-      return flushed.thenApply(nothing -> Done.getInstance());
-    }
-  }
-
-  static CompletableFuture<Void> flush(Topic topic) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    topic.add(new SendQueue.Flush(done));
-    return done;
+    return sender.flush();
   }
 
   /**
@@ -375,17 +198,12 @@ public final class Producer<K, V> {
   }
 
   private CompletionStage<Done> closeNow() {
-    CompletionStage<Void> empty = memory.close();
-    topics.values().forEach(Producer::flush);
-    return empty.thenApply(nothing -> end());
-  }
-
-  private Done end() {
-    synchronized (topics) {
-      topics.values().forEach(topic -> topic.actor().tell(new ProducerActor.Close()));
-      topics.clear();
-    }
-    client.closed(this);
-    return Done.getInstance();
+    return sender
+        .close()
+        .thenApply(
+            done -> {
+              settings.client().closed(closeAtShutdown);
+              return done;
+            });
   }
 }

@@ -120,7 +120,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       SendQueue sends,
       Setup setup) {
     super(context);
-    context.setLoggerName(Producer.class);
+    context.setLoggerName(LoggerNames.PRODUCER);
     ClusterNodes nodes = setup.nodes();
     this.topic = topic;
     this.search = new TopicSearch(List.of(topic));

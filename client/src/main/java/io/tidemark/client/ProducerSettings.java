@@ -3,11 +3,10 @@ package io.tidemark.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.core.ProducerCoreSettings;
+import io.tidemark.client.internal.ProducerConfig;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
-import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.serialization.Serializer;
-import io.tidemark.settings.SettingsReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Locale;
@@ -21,20 +20,13 @@ import java.util.Objects;
  */
 public final class ProducerSettings<K, V> {
   /** Path of the settings in an actor system's configuration. */
-  public static final String CONFIG_PATH = "tidemark.producer";
-
-  private static final String PATH = CONFIG_PATH + ".";
+  public static final String CONFIG_PATH = ProducerConfig.CONFIG_PATH;
 
   private final TidemarkClient client;
   private final Serializer<K> keys;
   private final Serializer<V> values;
   private final Config config;
-  private final ProducerCoreSettings core;
-  private final long bufferMemory;
-  private final int parallelism;
-  private final String transactionalId;
-  private final int transactionTimeoutMs;
-  private final Duration commitInterval;
+  private final ProducerConfig checked;
 
   private ProducerSettings(
       TidemarkClient client, Serializer<K> keys, Serializer<V> values, Config config) {
@@ -42,36 +34,7 @@ public final class ProducerSettings<K, V> {
     this.keys = keys;
     this.values = values;
     this.config = config;
-    SettingsReader read = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.core = ProducerCoreSettings.from(read, PATH);
-    this.bufferMemory = read.bytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
-    this.parallelism = read.number(PATH + "parallelism", 1, 1_000_000);
-    this.transactionalId = read.text(PATH + "transactional-id");
-    this.transactionTimeoutMs =
-        (int)
-            read.millis(
-                PATH + "transaction-timeout", Duration.ofMillis(100), Duration.ofMinutes(15));
-    this.commitInterval =
-        Duration.ofMillis(
-            read.millis(PATH + "eos-commit-interval", Duration.ofMillis(1), Duration.ofMinutes(1)));
-    if (transactionalId.length() > TransactionalProducer.MAX_ID_LENGTH) {
-      throw new IllegalArgumentException(
-          PATH
-              + "transactional-id has %d characters; allowed: up to %d"
-                  .formatted(transactionalId.length(), TransactionalProducer.MAX_ID_LENGTH));
-    }
-    if (!transactionalId.isEmpty() && core.acks() != Acks.ALL) {
-      throw new IllegalArgumentException(
-          PATH + "transactional-id is set, so acks must be all, and not " + core.acks());
-    }
-  }
-
-  /**
-   * @param config the configuration of an actor system
-   * @throws IllegalArgumentException when a setting is wrong
-   */
-  static void check(Config config) {
-    new ProducerSettings<>(null, null, null, config.getConfig(CONFIG_PATH));
+    this.checked = new ProducerConfig(config);
   }
 
   /** Reads {@code tidemark.producer} from the configuration of the client's actor system. */
@@ -193,15 +156,15 @@ public final class ProducerSettings<K, V> {
   }
 
   String transactionalId() {
-    return transactionalId;
+    return checked.transactionalId();
   }
 
   int transactionTimeoutMs() {
-    return transactionTimeoutMs;
+    return checked.transactionTimeoutMs();
   }
 
   Duration commitInterval() {
-    return commitInterval;
+    return checked.commitInterval();
   }
 
   TidemarkClient client() {
@@ -217,14 +180,14 @@ public final class ProducerSettings<K, V> {
   }
 
   ProducerCoreSettings core() {
-    return core;
+    return checked.core();
   }
 
   long bufferMemory() {
-    return bufferMemory;
+    return checked.bufferMemory();
   }
 
   int parallelism() {
-    return parallelism;
+    return checked.parallelism();
   }
 }

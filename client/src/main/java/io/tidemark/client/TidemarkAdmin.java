@@ -27,14 +27,11 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.ControllerAnswered;
-import io.tidemark.wire.BrokerMessage.ListTopics;
-import io.tidemark.wire.BrokerMessage.TopicsListed;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -48,21 +45,28 @@ public final class TidemarkAdmin {
   private static final Duration VOTERS = Duration.ofSeconds(35);
   private static final Duration DESCRIBE = Duration.ofSeconds(3);
 
-  private final TidemarkClient client;
-  private final RequestRetrier retrier;
+  private final ClusterNodes nodes;
+  private final MetadataClient metadata;
+  private final PartitionReaders readers;
   private final GroupAdmin groups;
   private final Duration apiTimeout;
 
-  TidemarkAdmin(TidemarkClient client, RequestRetrier retrier, Duration apiTimeout) {
-    this.client = client;
-    this.retrier = retrier;
-    this.groups = new GroupAdmin(client, new GroupCoordinatorClient(client.nodes(), retrier));
+  TidemarkAdmin(
+      ClusterNodes nodes,
+      MetadataClient metadata,
+      PartitionReaders readers,
+      GroupAdmin groups,
+      Duration apiTimeout) {
+    this.nodes = nodes;
+    this.metadata = metadata;
+    this.readers = readers;
+    this.groups = groups;
     this.apiTimeout = apiTimeout;
   }
 
   /** Creates, deletes and lists access rules. */
   public AclAdmin acls() {
-    return new AclAdmin(client);
+    return new AclAdmin(metadata);
   }
 
   /**
@@ -70,25 +74,7 @@ public final class TidemarkAdmin {
    * no broker answers.
    */
   public CompletionStage<SortedMap<String, UUID>> listTopics() {
-    return listTopics(new TreeMap<>());
-  }
-
-  private CompletionStage<SortedMap<String, UUID>> listTopics(SortedMap<String, UUID> known) {
-    String after = known.isEmpty() ? "" : known.lastKey();
-    return RequestRetrier.orFail(
-            retrier.any(
-                TopicsListed.class,
-                replyTo -> new ListTopics(after, replyTo),
-                DESCRIBE,
-                listed -> true),
-            silence -> new TopicException(silence.error(), null, silence.getMessage()))
-        .thenCompose(
-            listed -> {
-              known.putAll(listed.topics());
-              return listed.topics().size() < TopicsListed.MAX_TOPICS
-                  ? CompletableFuture.completedFuture(known)
-                  : listTopics(known);
-            });
+    return metadata.listTopics();
   }
 
   /** Creates a topic, and returns its ID. */
@@ -104,7 +90,7 @@ public final class TidemarkAdmin {
 
   /** The partitions of a topic. Fails when the topic does not exist. */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
-    return client
+    return metadata
         .describeTopic(topic)
         .thenApply(
             found -> {
@@ -138,7 +124,7 @@ public final class TidemarkAdmin {
 
   /** The settings of a topic, with the defaults that it got at its creation. */
   public CompletionStage<Map<String, String>> describeTopicConfigs(String topic) {
-    return client
+    return metadata
         .require(topic, new DescribeTopicConfigs(topic))
         .thenApply(found -> ((TopicConfigs) found).configs());
   }
@@ -168,7 +154,7 @@ public final class TidemarkAdmin {
 
   /** All registered brokers, sorted by ID. */
   public CompletionStage<List<BrokerDescription>> describeBrokers() {
-    return client
+    return metadata
         .describeTopic(null)
         .thenApply(
             cluster ->
@@ -196,13 +182,13 @@ public final class TidemarkAdmin {
 
   /** The leader and the voters of the controller quorum, and how far each has replicated. */
   public CompletionStage<QuorumDescription> describeQuorum() {
-    return client
+    return metadata
         .require(null, new DescribeQuorum())
         .thenApply(found -> ((QuorumDescribed) found).quorum());
   }
 
   private CompletionStage<Void> change(String topic, ControllerRequest request) {
-    return client.require(topic, request).thenApply(done -> null);
+    return metadata.require(topic, request).thenApply(done -> null);
   }
 
   /** All groups with members or offsets. Fails with {@link GroupException}. */
@@ -260,8 +246,8 @@ public final class TidemarkAdmin {
    * @return the first offset of the leader's log, which may be higher than the one asked for
    */
   public CompletionStage<Long> deleteRecords(String topic, int partition, long offset) {
-    return client
-        .reader(topic, partition)
+    return readers
+        .ofLeader(topic, partition)
         .thenCompose(
             leader -> leader.deleteBefore(offset).whenComplete((start, failure) -> leader.close()));
   }
@@ -297,9 +283,9 @@ public final class TidemarkAdmin {
 
   /** Sends the request to one broker only, because a completed change cannot be repeated. */
   private CompletionStage<Void> changeVoters(ControllerRequest change, int brokerId) {
-    ClusterNodes nodes = client.nodes();
+
     CompletionStage<ControllerAnswered> answer =
-        client
+        metadata
             .describeTopic(null)
             .thenCompose(
                 cluster ->
@@ -345,13 +331,11 @@ public final class TidemarkAdmin {
     }
     PartitionId id = new PartitionId(topic.topicId(), partition);
     return RequestRetrier.orFail(
-            client
-                .nodes()
-                .ask(
-                    address,
-                    ReplicaMessage.Described.class,
-                    replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
-                    RequestRetrier.least(DESCRIBE, apiTimeout)),
+            nodes.ask(
+                address,
+                ReplicaMessage.Described.class,
+                replyTo -> new BrokerMessage.DescribeReplica(id, replyTo),
+                RequestRetrier.least(DESCRIBE, apiTimeout)),
             silence ->
                 new TopicException(
                     ErrorCode.REQUEST_TIMED_OUT,

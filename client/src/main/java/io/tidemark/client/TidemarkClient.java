@@ -12,21 +12,18 @@ import io.tidemark.client.core.ProducerCoreSettings;
 import io.tidemark.client.internal.BufferMemory;
 import io.tidemark.client.internal.ClientPortTransport;
 import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.CommitterConfig;
+import io.tidemark.client.internal.ConsumerConfig;
+import io.tidemark.client.internal.ProducerConfig;
 import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
-import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.security.SecuritySettings;
 import io.tidemark.settings.SettingNames;
 import io.tidemark.settings.SettingsReader;
-import io.tidemark.wire.BrokerMessage.AskController;
-import io.tidemark.wire.BrokerMessage.ControllerAnswered;
-import io.tidemark.wire.BrokerMessage.DescribeTopic;
-import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * The entry point for clients: it creates readers and manages topics, and {@link ProducerSettings}
@@ -46,16 +44,17 @@ import java.util.concurrent.Executor;
 public final class TidemarkClient {
   private static final String CLIENTS = "tidemark-clients";
   private static final String API_TIMEOUT = "tidemark.client.api-timeout";
-  private static final Duration ANSWER = Duration.ofSeconds(5);
-  private static final Duration VOTERS = Duration.ofSeconds(35);
-  private static final Duration DESCRIBE = Duration.ofSeconds(3);
 
   private final ActorSystem<?> system;
   private final ClusterNodes nodes;
   private final Duration apiTimeout;
   private final RequestRetrier retrier;
   private final Spawner spawner;
-  private final Set<Producer<?, ?>> producers = ConcurrentHashMap.newKeySet();
+  private final MetadataClient metadata;
+  private final PartitionReaders readers;
+
+  /** Closes each open producer. */
+  private final Set<Supplier<CompletionStage<Done>>> producers = ConcurrentHashMap.newKeySet();
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes) {
     Config config = Objects.requireNonNull(system, "system").settings().config();
@@ -68,6 +67,8 @@ public final class TidemarkClient {
     this.nodes = nodes;
     this.retrier = new RequestRetrier(nodes, apiTimeout);
     this.spawner = new Spawner(system, CLIENTS + "-" + UUID.randomUUID());
+    this.metadata = new MetadataClient(retrier);
+    this.readers = new PartitionReaders(nodes, spawner, apiTimeout);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseServiceStop(), "tidemark-producers", this::closeProducers);
@@ -112,9 +113,9 @@ public final class TidemarkClient {
     SettingNames.check(config);
     SecuritySettings.from(config);
     apiTimeout(config);
-    ProducerSettings.check(config);
-    ConsumerSettings.check(config);
-    CommitterSettings.create(config.getConfig(CommitterSettings.CONFIG_PATH));
+    new ProducerConfig(config.getConfig(ProducerConfig.CONFIG_PATH));
+    new ConsumerConfig(config.getConfig(ConsumerConfig.CONFIG_PATH));
+    new CommitterConfig(config.getConfig(CommitterConfig.CONFIG_PATH));
   }
 
   private static Duration apiTimeout(Config config) {
@@ -126,7 +127,7 @@ public final class TidemarkClient {
   private CompletionStage<Done> closeProducers() {
     return CompletableFuture.allOf(
             producers.stream()
-                .map(producer -> producer.close().toCompletableFuture())
+                .map(close -> close.get().toCompletableFuture())
                 .toArray(CompletableFuture[]::new))
         .thenApply(closed -> Done.getInstance());
   }
@@ -135,12 +136,12 @@ public final class TidemarkClient {
     return system.settings().config();
   }
 
-  void opened(Producer<?, ?> producer) {
-    producers.add(producer);
+  void opened(Supplier<CompletionStage<Done>> closeProducer) {
+    producers.add(closeProducer);
   }
 
-  void closed(Producer<?, ?> producer) {
-    producers.remove(producer);
+  void closed(Supplier<CompletionStage<Done>> closeProducer) {
+    producers.remove(closeProducer);
   }
 
   ActorRef<ProducerActor.Command> startProducer(
@@ -153,7 +154,7 @@ public final class TidemarkClient {
 
   /** Creates a reader that reads from the partition's leader. */
   public CompletionStage<PartitionReader> reader(String topic, int partition) {
-    return reader(topic, partition, new ReaderActor.Source(-1, ""), apiTimeout);
+    return readers.ofLeader(topic, partition);
   }
 
   /**
@@ -162,7 +163,7 @@ public final class TidemarkClient {
    */
   public CompletionStage<PartitionReader> reader(
       String topic, int partition, IsolationLevel isolation) {
-    return reader(
+    return readers.open(
         topic,
         partition,
         new ReaderActor.Source(-1, "", Objects.requireNonNull(isolation, "isolation")),
@@ -176,16 +177,16 @@ public final class TidemarkClient {
    * @param rack the value of {@code tidemark.broker.rack} on these brokers
    */
   public CompletionStage<PartitionReader> reader(String topic, int partition, String rack) {
-    return reader(topic, partition, new ReaderActor.Source(-1, rack), apiTimeout);
+    return readers.open(topic, partition, new ReaderActor.Source(-1, rack), apiTimeout);
   }
 
   /**
    * Creates a reader whose calls have no time limit, so that a stream continues after any outage.
    */
   CompletionStage<PartitionReader> retryingReader(
-      TopicPartition partition, ConsumerSettings<?, ?> settings) {
-    ReaderActor.Source source = new ReaderActor.Source(-1, settings.rack(), settings.isolation());
-    return reader(partition.topic(), partition.partition(), source, null);
+      TopicPartition partition, String rack, IsolationLevel isolation) {
+    ReaderActor.Source source = new ReaderActor.Source(-1, rack, isolation);
+    return readers.open(partition.topic(), partition.partition(), source, null);
   }
 
   ClusterNodes nodes() {
@@ -206,23 +207,7 @@ public final class TidemarkClient {
    * leader, so the replica may reach them a little later.
    */
   public CompletionStage<PartitionReader> replicaReader(String topic, int partition, int broker) {
-    return reader(topic, partition, new ReaderActor.Source(broker, ""), apiTimeout);
-  }
-
-  private CompletionStage<PartitionReader> reader(
-      String topic, int partition, ReaderActor.Source source, Duration timeout) {
-    if (topic == null || partition < 0) {
-      return CompletableFuture.failedFuture(
-          new ReadException(
-              ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-              topic,
-              partition,
-              "the topic needs a name, and the partition must be 0 or higher"));
-    }
-    ReaderActor.Setup setup =
-        new ReaderActor.Setup(topic, partition, source, nodes, new CompletableFuture<>());
-    return spawn(ReaderActor.create(setup))
-        .thenApply(actor -> new PartitionReader(setup, timeout, actor));
+    return readers.open(topic, partition, new ReaderActor.Source(broker, ""), apiTimeout);
   }
 
   <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
@@ -231,7 +216,9 @@ public final class TidemarkClient {
 
   /** Returns the API for administration: groups, replicas, and the controller quorum's voters. */
   public TidemarkAdmin admin() {
-    return new TidemarkAdmin(this, retrier, apiTimeout);
+    GroupAdmin groups =
+        new GroupAdmin(system, metadata, readers, new GroupCoordinatorClient(nodes, retrier));
+    return new TidemarkAdmin(nodes, metadata, readers, groups, apiTimeout);
   }
 
   /**
@@ -248,44 +235,7 @@ public final class TidemarkClient {
     }
     CreateTopic request =
         new CreateTopic(UUID.randomUUID(), name, partitions, replicationFactor, configs);
-    return require(name, request).thenApply(created -> request.topicId());
-  }
-
-  static TopicException failure(String topic, ControllerResponse response) {
-    String message =
-        response instanceof ControllerResponse.Failed failed
-            ? failed.message()
-            : "unexpected answer " + response;
-    return new TopicException(response.error(), topic, message);
-  }
-
-  /** Like {@link #ask}, but an error becomes a {@link TopicException}. */
-  CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
-    return ask(topic, request)
-        .thenApply(
-            response -> {
-              if (response.error() != ErrorCode.NONE) {
-                throw failure(topic, response);
-              }
-              return response;
-            });
-  }
-
-  /** Only for requests that are safe to repeat. */
-  CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
-    return RequestRetrier.orFail(
-            retrier.any(
-                ControllerAnswered.class,
-                replyTo -> new AskController(0, request, replyTo),
-                ANSWER,
-                answered -> true),
-            silence ->
-                new TopicException(
-                    ErrorCode.REQUEST_TIMED_OUT,
-                    topic,
-                    "%s; it is unknown whether this %s was done"
-                        .formatted(silence.getMessage(), request.getClass().getSimpleName())))
-        .thenApply(ControllerAnswered::response);
+    return metadata.require(name, request).thenApply(created -> request.topicId());
   }
 
   /**
@@ -294,29 +244,6 @@ public final class TidemarkClient {
    * answers.
    */
   public CompletionStage<TopicDescription> describeTopic(String topic) {
-    return RequestRetrier.orFail(
-            retrier.any(
-                TopicDescribed.class,
-                replyTo -> new DescribeTopic(topic, replyTo),
-                DESCRIBE,
-                found -> true),
-            silence -> new TopicException(silence.error(), topic, silence.getMessage()))
-        .thenApply(TidemarkClient::authorized)
-        .thenApply(
-            found ->
-                new TopicDescription(
-                    topic,
-                    found.topicId(),
-                    found.partitions(),
-                    found.brokers(),
-                    found.unfenced(),
-                    found.controllerId()));
-  }
-
-  private static TopicDescribed authorized(TopicDescribed found) {
-    if (found.error() != ErrorCode.NONE) {
-      throw new TopicException(found.error(), found.topic(), TopicException.NOT_AUTHORIZED);
-    }
-    return found;
+    return metadata.describeTopic(topic);
   }
 }

@@ -24,10 +24,11 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class Transaction<K, V> {
   /** Consecutive records of one topic. */
-  private record Held(Producer.Topic topic, List<OutgoingRecord> records) {}
+  private record Held(RecordSender.Topic topic, List<OutgoingRecord> records) {}
 
-  private final Producer<K, V> producer;
-  private final Set<Producer.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final RecordSender<K, V> sender;
+  private final RecordSender.OpenTransaction adding = this::add;
+  private final Set<RecordSender.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
   private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -43,8 +44,8 @@ public final class Transaction<K, V> {
   private long sent;
   private boolean open = true;
 
-  Transaction(Producer<K, V> producer) {
-    this.producer = producer;
+  Transaction(RecordSender<K, V> sender) {
+    this.sender = sender;
   }
 
   /**
@@ -60,10 +61,10 @@ public final class Transaction<K, V> {
   /** Like {@link #send(ProducerRecord)}, with a callback for very high rates. */
   public void send(ProducerRecord<K, V> record, SendCallback callback) {
     RuntimeException refusal =
-        producer.offer(record, counting(Objects.requireNonNull(callback, "callback")), this);
+        sender.offer(record, counting(Objects.requireNonNull(callback, "callback")), adding);
     if (refusal != null) {
       fail(refusal);
-      producer.refuse(callback, refusal);
+      sender.refuse(callback, refusal);
     }
   }
 
@@ -76,7 +77,7 @@ public final class Transaction<K, V> {
    *
    * @throws IllegalStateException when the transaction's body has ended
    */
-  public synchronized void sendOffset(Transactional.PartitionOffset offset) {
+  public synchronized void sendOffset(PartitionOffset offset) {
     requireOpen();
     CommittedOffset next = offset.read.next();
     offsets
@@ -91,7 +92,12 @@ public final class Transaction<K, V> {
     }
   }
 
-  SendCallback counting(SendCallback callback) {
+  /** Completes when the record has its memory and is accepted; fails when it will never be sent. */
+  CompletionStage<PendingSend> sendWithRoom(ProducerRecord<K, V> record) {
+    return sender.sendWithRoom(record, this::counting, adding);
+  }
+
+  private SendCallback counting(SendCallback callback) {
     return (written, failed) -> {
       if (failed == null) {
         acknowledged.incrementAndGet();
@@ -106,7 +112,7 @@ public final class Transaction<K, V> {
     failure.compareAndSet(null, reason);
   }
 
-  synchronized void add(Producer.Topic topic, OutgoingRecord record) {
+  private synchronized void add(RecordSender.Topic topic, OutgoingRecord record) {
     requireOpen();
     if (held != null) {
       if (held.isEmpty() || held.get(held.size() - 1).topic() != topic) {
@@ -118,9 +124,9 @@ public final class Transaction<K, V> {
     }
   }
 
-  private void pass(Producer.Topic topic, OutgoingRecord record) {
+  private void pass(RecordSender.Topic topic, OutgoingRecord record) {
     if (failure.get() != null) {
-      producer.drop(record, failure.get());
+      sender.drop(record, failure.get());
       return;
     }
     if (topics.add(topic)) {
@@ -154,7 +160,7 @@ public final class Transaction<K, V> {
     return closed.thenCompose(
         done ->
             CompletableFuture.allOf(
-                topics.stream().map(Producer::flush).toArray(CompletableFuture[]::new)));
+                topics.stream().map(RecordSender.Topic::flush).toArray(CompletableFuture[]::new)));
   }
 
   /** Null when the written transaction may be committed. */

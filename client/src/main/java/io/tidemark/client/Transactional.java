@@ -9,6 +9,7 @@ import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.RecordParts;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.serialization.RecordPart;
@@ -36,28 +37,6 @@ public final class Transactional {
   private static final int BUFFER_PARTS = 4;
 
   private Transactional() {}
-
-  /** The offset of a consumed record. Only a transaction can commit it. */
-  public static final class PartitionOffset {
-    final CommittableOffset read;
-
-    private PartitionOffset(CommittableOffset read) {
-      this.read = read;
-    }
-
-    public TopicPartition partition() {
-      return read.partition();
-    }
-
-    public long offset() {
-      return read.offset();
-    }
-
-    @Override
-    public String toString() {
-      return partition() + "@" + offset();
-    }
-  }
 
   /** A record of {@link #source}. */
   public record Message<K, V>(ConsumerRecord<K, V> record, PartitionOffset partitionOffset) {
@@ -164,9 +143,11 @@ public final class Transactional {
       for (ProducerRecord<K, V> it : envelope.records()) {
         String topic = it.topic();
         int partition = it.partition();
-        ByteBuffer key = RecordPart.KEY.serialize(settings.keys(), topic, partition, it.key());
+        ByteBuffer key =
+            RecordParts.serialize(RecordPart.KEY, settings.keys(), topic, partition, it.key());
         ByteBuffer value =
-            RecordPart.VALUE.serialize(settings.values(), topic, partition, it.value());
+            RecordParts.serialize(
+                RecordPart.VALUE, settings.values(), topic, partition, it.value());
         records.add(
             new ProducerRecord<>(topic, partition, it.timestamp(), key, value, it.headers()));
         bytes += RecordBatchBuilder.bytesOfOne(key, value, it.headers());
@@ -191,23 +172,15 @@ public final class Transactional {
               }
               return Source.from(envelopes)
                   .mapConcat(Serialized::records)
-                  .mapAsync(1, record -> producer.sendWithRoom(record, transaction))
+                  .mapAsync(1, transaction::sendWithRoom)
                   .run(materializer);
             })
-        .thenApply(Transactional::failureOf)
+        .thenApply(ConsumerHandle::failureOf)
         .thenApply(
             failure ->
                 failure == null
                     ? committed.complete(envelopes)
                     : committed.completeExceptionally(failure));
     return committed;
-  }
-
-  /** Null for a committed transaction. */
-  static Throwable failureOf(TransactionResult result) {
-    if (result instanceof TransactionResult.Aborted aborted) {
-      return aborted.reason();
-    }
-    return result instanceof TransactionResult.Unknown unknown ? unknown.reason() : null;
   }
 }

@@ -11,7 +11,11 @@ public final class SerializationException extends TidemarkException {
   private final int partition;
   private final long offset;
 
-  SerializationException(
+  /**
+   * @param partition −1 when no partition was chosen
+   * @param offset −1 for a record that is not written yet
+   */
+  public SerializationException(
       RecordPart part, String topic, int partition, long offset, Exception cause) {
     super(
         offset < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.CORRUPT_MESSAGE,

@@ -37,7 +37,7 @@ class CommitterTest {
     consumer = kit.createTestProbe();
     handle =
         new ConsumerHandle(
-            consumer.ref(),
+            new ConsumerActor.Mailbox(consumer.ref()),
             new CompletableFuture<>(),
             ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer()),
             null);

@@ -33,14 +33,8 @@ class DeserializeStageTest {
         PARTITION,
         ID.topicId(),
         new Start.Earliest(),
-        new ConsumerActor.Setup(
-            settings,
-            Subscriptions.assignmentFromEarliest(PARTITION),
-            ConsumerActor.Commits.BY_APPLICATION,
-            null,
-            memory,
-            new CompletableFuture<>()),
-        null);
+        new PartitionFeed.Shared(
+            new ConsumerHandle(null, new CompletableFuture<>(), settings, null), memory, true));
   }
 
   @Test

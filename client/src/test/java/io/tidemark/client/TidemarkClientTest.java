@@ -16,11 +16,11 @@ import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.NoResponseException;
 import io.tidemark.client.internal.SharedLookUps;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
-import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -272,8 +272,7 @@ class TidemarkClientTest {
     PartitionReader reader =
         get(
             client.retryingReader(
-                new TopicPartition("missing", 0),
-                ConsumerSettings.create(client, Deserializer.string(), Deserializer.string())));
+                new TopicPartition("missing", 0), "", IsolationLevel.READ_UNCOMMITTED));
     CompletionStage<Long> before = reader.latest();
 
     reader.close();

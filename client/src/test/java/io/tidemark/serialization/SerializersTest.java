@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.internal.RecordParts;
 import io.tidemark.wire.ControlMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
@@ -39,14 +40,16 @@ class SerializersTest {
   }
 
   private static <T> T through(Serializer<T> there, Deserializer<T> back, T data) {
-    ByteBuffer bytes = RecordPart.VALUE.serialize(there, "orders", -1, data);
-    return RecordPart.VALUE.deserialize(back, "orders", 0, 0, bytes);
+    ByteBuffer bytes = RecordParts.serialize(RecordPart.VALUE, there, "orders", -1, data);
+    return RecordParts.deserialize(RecordPart.VALUE, back, "orders", 0, 0, bytes);
   }
 
   private static <T> SerializationException failureOf(Deserializer<T> deserializer, String bytes) {
     return assertThrows(
         SerializationException.class,
-        () -> RecordPart.KEY.deserialize(deserializer, "orders", 3, 17, UTF_8.encode(bytes)));
+        () ->
+            RecordParts.deserialize(
+                RecordPart.KEY, deserializer, "orders", 3, 17, UTF_8.encode(bytes)));
   }
 
   @Test
@@ -66,23 +69,27 @@ class SerializersTest {
 
     assertEquals(
         "abc",
-        RecordPart.KEY.deserialize(Deserializer.string(), "orders", 0, 0, middle.duplicate()));
+        RecordParts.deserialize(
+            RecordPart.KEY, Deserializer.string(), "orders", 0, 0, middle.duplicate()));
     assertArrayEquals(
         new byte[] {'a', 'b', 'c'},
-        RecordPart.KEY.deserialize(Deserializer.bytes(), "orders", 0, 0, middle));
+        RecordParts.deserialize(RecordPart.KEY, Deserializer.bytes(), "orders", 0, 0, middle));
   }
 
   @Test
   void json_holds_records_with_times_and_optional_values() {
     Order order = new Order("c-7", Instant.parse("2024-05-06T07:08:09Z"), Optional.of("hot"));
 
-    ByteBuffer json = RecordPart.VALUE.serialize(Serializer.json(Order.class), "orders", -1, order);
+    ByteBuffer json =
+        RecordParts.serialize(RecordPart.VALUE, Serializer.json(Order.class), "orders", -1, order);
 
     assertEquals(
         "{\"customer\":\"c-7\",\"at\":\"2024-05-06T07:08:09Z\",\"note\":\"hot\"}",
         UTF_8.decode(json.duplicate()).toString());
     assertEquals(
-        order, RecordPart.VALUE.deserialize(Deserializer.json(Order.class), "orders", 0, 0, json));
+        order,
+        RecordParts.deserialize(
+            RecordPart.VALUE, Deserializer.json(Order.class), "orders", 0, 0, json));
   }
 
   @Test
@@ -107,14 +114,14 @@ class SerializersTest {
   @Test
   void an_object_of_another_class_and_bytes_of_no_object_are_failures() {
     ByteBuffer wish =
-        RecordPart.VALUE.serialize(
-            Serializer.ofSystem(KIT.system()), "orders", -1, new Wish("tea"));
+        RecordParts.serialize(
+            RecordPart.VALUE, Serializer.ofSystem(KIT.system()), "orders", -1, new Wish("tea"));
     Deserializer<ReplicaMessage> other = Deserializer.ofSystem(KIT.system(), ReplicaMessage.class);
 
     SerializationException failure =
         assertThrows(
             SerializationException.class,
-            () -> RecordPart.VALUE.deserialize(other, "orders", 0, 0, wish));
+            () -> RecordParts.deserialize(RecordPart.VALUE, other, "orders", 0, 0, wish));
     assertInstanceOf(ClassCastException.class, failure.getCause());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "short").getCause());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "much too long").getCause());
@@ -145,7 +152,9 @@ class SerializersTest {
     SerializationException failure =
         assertThrows(
             SerializationException.class,
-            () -> RecordPart.VALUE.serialize(Serializer.string(), "orders", -1, "\ud800"));
+            () ->
+                RecordParts.serialize(
+                    RecordPart.VALUE, Serializer.string(), "orders", -1, "\ud800"));
 
     assertInstanceOf(CharacterCodingException.class, failure.getCause());
     assertEquals(-1, failure.offset());
@@ -160,7 +169,8 @@ class SerializersTest {
 
     assertThrows(
         SerializationException.class,
-        () -> RecordPart.VALUE.deserialize(Deserializer.string(), "orders", 0, 0, bad));
+        () ->
+            RecordParts.deserialize(RecordPart.VALUE, Deserializer.string(), "orders", 0, 0, bad));
   }
 
   @Test
@@ -168,9 +178,11 @@ class SerializersTest {
     SerializationException failure =
         assertThrows(
             SerializationException.class,
-            () -> RecordPart.VALUE.serialize((topic, data) -> null, "orders", -1, "tea"));
+            () ->
+                RecordParts.serialize(
+                    RecordPart.VALUE, (topic, data) -> null, "orders", -1, "tea"));
 
     assertTrue(failure.getMessage().contains("returned null"), failure.getMessage());
-    assertNull(RecordPart.VALUE.serialize(Serializer.string(), "orders", -1, null));
+    assertNull(RecordParts.serialize(RecordPart.VALUE, Serializer.string(), "orders", -1, null));
   }
 }

@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.RecordParts;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
@@ -212,8 +213,13 @@ public final class TidemarkTestKit
             records.runForeach(
                 it ->
                     all.add(
-                        RecordPart.VALUE.deserialize(
-                            values, topic, it.partition(), it.offset(), it.value())),
+                        RecordParts.deserialize(
+                            RecordPart.VALUE,
+                            values,
+                            topic,
+                            it.partition(),
+                            it.offset(),
+                            it.value())),
                 system()));
       } finally {
         ends.close();

@@ -107,7 +107,7 @@ public final class ClusterNodes {
         .ask(address, question, timeout)
         .handle(
             (answered, failure) -> {
-              if (RequestRetrier.cause(failure) instanceof TimeoutException) {
+              if (Failures.cause(failure) instanceof TimeoutException) {
                 silentSince.put(address, System.nanoTime());
                 return CompletableFuture.<T>failedFuture(
                     new NoResponseException(

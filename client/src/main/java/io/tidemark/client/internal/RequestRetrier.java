@@ -5,7 +5,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.wire.BrokerMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +49,7 @@ public final class RequestRetrier {
     return again(
             left -> nodes.askAny(answer, question, least(attemptTimeout, left)), isFinal, until)
         .exceptionallyCompose(
-            failure -> CompletableFuture.failedFuture(withTimeoutDetails(cause(failure))));
+            failure -> CompletableFuture.failedFuture(withTimeoutDetails(Failures.cause(failure))));
   }
 
   public static Duration least(Duration one, Duration other) {
@@ -88,7 +87,7 @@ public final class RequestRetrier {
               boolean isDone =
                   failure == null
                       ? isFinal.test(answer)
-                      : !(cause(failure) instanceof NoResponseException);
+                      : !(Failures.cause(failure) instanceof NoResponseException);
               boolean isLate = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PAUSE_MS) >= until;
               if (!isDone && !isLate) {
                 return CompletableFuture.supplyAsync(() -> null, LATER)
@@ -96,15 +95,9 @@ public final class RequestRetrier {
               }
               return failure == null
                   ? CompletableFuture.completedFuture(answer)
-                  : CompletableFuture.failedFuture(cause(failure));
+                  : CompletableFuture.failedFuture(Failures.cause(failure));
             })
         .thenCompose(Function.identity());
-  }
-
-  public static Throwable cause(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 
   /** Passes other failures on, but converts {@link NoResponseException} for the caller. */
@@ -113,8 +106,8 @@ public final class RequestRetrier {
     return stage.exceptionallyCompose(
         thrown ->
             CompletableFuture.failedFuture(
-                cause(thrown) instanceof NoResponseException silence
+                Failures.cause(thrown) instanceof NoResponseException silence
                     ? failure.apply(silence)
-                    : cause(thrown)));
+                    : Failures.cause(thrown)));
   }
 }

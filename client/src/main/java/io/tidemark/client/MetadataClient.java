@@ -1,0 +1,118 @@
+package io.tidemark.client;
+
+import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.wire.BrokerMessage.AskController;
+import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.BrokerMessage.DescribeTopic;
+import io.tidemark.wire.BrokerMessage.ListTopics;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.BrokerMessage.TopicsListed;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Sends requests about topics and the cluster to any broker. They fail with {@link TopicException}.
+ */
+final class MetadataClient {
+  private static final Duration ANSWER = Duration.ofSeconds(5);
+  private static final Duration DESCRIBE = Duration.ofSeconds(3);
+
+  private final RequestRetrier retrier;
+
+  MetadataClient(RequestRetrier retrier) {
+    this.retrier = retrier;
+  }
+
+  private static TopicException failure(String topic, ControllerResponse response) {
+    String message =
+        response instanceof ControllerResponse.Failed failed
+            ? failed.message()
+            : "unexpected answer " + response;
+    return new TopicException(response.error(), topic, message);
+  }
+
+  /** Like {@link #ask}, but an error becomes a {@link TopicException}. */
+  CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
+    return ask(topic, request)
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw failure(topic, response);
+              }
+              return response;
+            });
+  }
+
+  /** Only for requests that are safe to repeat. */
+  private CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
+    return RequestRetrier.orFail(
+            retrier.any(
+                ControllerAnswered.class,
+                replyTo -> new AskController(0, request, replyTo),
+                ANSWER,
+                answered -> true),
+            silence ->
+                new TopicException(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    topic,
+                    "%s; it is unknown whether this %s was done"
+                        .formatted(silence.getMessage(), request.getClass().getSimpleName())))
+        .thenApply(ControllerAnswered::response);
+  }
+
+  CompletionStage<TopicDescription> describeTopic(String topic) {
+    return RequestRetrier.orFail(
+            retrier.any(
+                TopicDescribed.class,
+                replyTo -> new DescribeTopic(topic, replyTo),
+                DESCRIBE,
+                found -> true),
+            silence -> new TopicException(silence.error(), topic, silence.getMessage()))
+        .thenApply(MetadataClient::authorized)
+        .thenApply(
+            found ->
+                new TopicDescription(
+                    topic,
+                    found.topicId(),
+                    found.partitions(),
+                    found.brokers(),
+                    found.unfenced(),
+                    found.controllerId()));
+  }
+
+  private static TopicDescribed authorized(TopicDescribed found) {
+    if (found.error() != ErrorCode.NONE) {
+      throw new TopicException(found.error(), found.topic(), TopicException.NOT_AUTHORIZED);
+    }
+    return found;
+  }
+
+  CompletionStage<SortedMap<String, UUID>> listTopics() {
+    return listTopics(new TreeMap<>());
+  }
+
+  private CompletionStage<SortedMap<String, UUID>> listTopics(SortedMap<String, UUID> known) {
+    String after = known.isEmpty() ? "" : known.lastKey();
+    return RequestRetrier.orFail(
+            retrier.any(
+                TopicsListed.class,
+                replyTo -> new ListTopics(after, replyTo),
+                DESCRIBE,
+                listed -> true),
+            silence -> new TopicException(silence.error(), null, silence.getMessage()))
+        .thenCompose(
+            listed -> {
+              known.putAll(listed.topics());
+              return listed.topics().size() < TopicsListed.MAX_TOPICS
+                  ? CompletableFuture.completedFuture(known)
+                  : listTopics(known);
+            });
+  }
+}

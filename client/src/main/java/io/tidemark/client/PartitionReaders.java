@@ -1,0 +1,45 @@
+package io.tidemark.client;
+
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.Spawner;
+import io.tidemark.common.ErrorCode;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Starts the readers of one client. */
+final class PartitionReaders {
+  private final ClusterNodes nodes;
+  private final Spawner spawner;
+  private final Duration apiTimeout;
+
+  PartitionReaders(ClusterNodes nodes, Spawner spawner, Duration apiTimeout) {
+    this.nodes = nodes;
+    this.spawner = spawner;
+    this.apiTimeout = apiTimeout;
+  }
+
+  CompletionStage<PartitionReader> ofLeader(String topic, int partition) {
+    return open(topic, partition, new ReaderActor.Source(-1, ""), apiTimeout);
+  }
+
+  /**
+   * @param timeout time limit for each call of the reader; null for none
+   */
+  CompletionStage<PartitionReader> open(
+      String topic, int partition, ReaderActor.Source source, Duration timeout) {
+    if (topic == null || partition < 0) {
+      return CompletableFuture.failedFuture(
+          new ReadException(
+              ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+              topic,
+              partition,
+              "the topic needs a name, and the partition must be 0 or higher"));
+    }
+    ReaderActor.Setup setup =
+        new ReaderActor.Setup(topic, partition, source, nodes, new CompletableFuture<>());
+    return spawner
+        .spawn(ReaderActor.create(setup))
+        .thenApply(actor -> new PartitionReader(setup, timeout, actor));
+  }
+}

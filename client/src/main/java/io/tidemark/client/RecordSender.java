@@ -1,0 +1,232 @@
+package io.tidemark.client;
+
+import akka.Done;
+import akka.actor.typed.ActorRef;
+import io.tidemark.client.core.OutgoingRecord;
+import io.tidemark.client.core.QueueItem;
+import io.tidemark.client.internal.BufferMemory;
+import io.tidemark.client.internal.RecordParts;
+import io.tidemark.client.internal.SendQueue;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.serialization.RecordPart;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+
+/**
+ * Serializes a producer's records, reserves their memory, and passes them to their topics' actors.
+ * Thread-safe.
+ */
+final class RecordSender<K, V> {
+  private static final Executor LATER =
+      CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
+
+  record Topic(SendQueue sends, ActorRef<ProducerActor.Command> actor) {
+    void add(QueueItem item) {
+      if (sends.add(item)) {
+        actor.tell(new ProducerActor.TakeSends());
+      }
+    }
+
+    CompletableFuture<Void> flush() {
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      add(new SendQueue.Flush(done));
+      return done;
+    }
+  }
+
+  /** Takes the records of a transaction, which may have to wait for its begin. */
+  @FunctionalInterface
+  interface OpenTransaction {
+    void add(Topic topic, OutgoingRecord record);
+  }
+
+  private final ProducerSettings<K, V> settings;
+  private final TidemarkClient client;
+  private final BufferMemory memory;
+  private final Map<String, Topic> topics = new ConcurrentHashMap<>();
+
+  RecordSender(ProducerSettings<K, V> settings) {
+    this.settings = settings;
+    this.client = settings.client();
+    this.memory = new BufferMemory(settings.bufferMemory());
+  }
+
+  /**
+   * Calls the callback a moment later. A caller that repeats a rejected record immediately would
+   * otherwise keep all threads busy, and the actor that frees the memory could not run.
+   */
+  void refuse(SendCallback callback, RuntimeException refusal) {
+    LATER.execute(
+        () -> {
+          try {
+            client.executor().execute(() -> Callbacks.tell(callback, null, refusal));
+          } catch (RejectedExecutionException e) {
+            Callbacks.tell(callback, null, refusal);
+          }
+        });
+  }
+
+  /** Returns null if the callback will be called, otherwise the reason why it will not. */
+  RuntimeException offer(
+      ProducerRecord<K, V> record, SendCallback callback, OpenTransaction transaction) {
+    try {
+      OutgoingRecord outgoing = serialized(record, callback);
+      if (!memory.tryReserve(outgoing.bytes)) {
+        return bufferFullFailure(record, outgoing.bytes);
+      }
+      return hand(record, outgoing, transaction);
+    } catch (RuntimeException e) {
+      return e;
+    }
+  }
+
+  /** Completes when the record is accepted; fails when it will never be sent. */
+  CompletionStage<PendingSend> sendWithRoom(
+      ProducerRecord<K, V> record,
+      UnaryOperator<SendCallback> decorate,
+      OpenTransaction transaction) {
+    PendingSend written = new PendingSend();
+    OutgoingRecord outgoing;
+    try {
+      outgoing = serialized(record, decorate.apply(written));
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    if (outgoing.bytes > memory.limit()) {
+      return CompletableFuture.failedFuture(bufferFullFailure(record, outgoing.bytes));
+    }
+    CompletableFuture<PendingSend> result = new CompletableFuture<>();
+    memory
+        .reserve(outgoing.bytes)
+        .thenAccept(
+            granted -> {
+              RuntimeException refusal =
+                  granted
+                      ? hand(record, outgoing, transaction)
+                      : bufferFullFailure(record, outgoing.bytes);
+              if (refusal == null) {
+                result.complete(written);
+              } else {
+                result.completeExceptionally(refusal);
+              }
+            });
+    return result;
+  }
+
+  private OutgoingRecord serialized(ProducerRecord<K, V> record, SendCallback callback) {
+    String topic = record.topic();
+    int partition = record.partition();
+    return new OutgoingRecord(
+        partition,
+        record.timestamp(),
+        RecordParts.serialize(RecordPart.KEY, settings.keys(), topic, partition, record.key()),
+        RecordParts.serialize(
+            RecordPart.VALUE, settings.values(), topic, partition, record.value()),
+        record.headers(),
+        callback);
+  }
+
+  /** Passes the record to its topic's actor, which will complete it. Returns null then. */
+  private RuntimeException hand(
+      ProducerRecord<K, V> record, OutgoingRecord outgoing, OpenTransaction transaction) {
+    try {
+      if (transaction != null) {
+        transaction.add(topic(record.topic()), outgoing);
+      } else if (settings.transactionalId().isEmpty()) {
+        topic(record.topic()).add(outgoing);
+      } else {
+        throw refusal(record, "a producer with a transactional id writes only within transact");
+      }
+      return null;
+    } catch (RuntimeException e) {
+      memory.release(outgoing.bytes);
+      return e instanceof ProducerException ? e : refusal(record, e.toString());
+    }
+  }
+
+  /** Fails a record of a transaction that could not begin. */
+  void drop(OutgoingRecord record, Throwable reason) {
+    Callbacks.tell((SendCallback) record.callback, null, reason);
+    memory.release(record.bytes);
+  }
+
+  private Topic topic(String topic) {
+    Topic known = topics.get(topic);
+    return known != null
+        ? known
+        : topics.computeIfAbsent(
+            topic,
+            name -> {
+              String problem = problemOf(name);
+              if (problem != null) {
+                throw new ProducerException(
+                    ErrorCode.INVALID_TOPIC_EXCEPTION, name, -1, false, problem);
+              }
+              SendQueue sends = new SendQueue();
+              return new Topic(sends, client.startProducer(name, sends, settings.core(), memory));
+            });
+  }
+
+  private static String problemOf(String topic) {
+    return TopicName.isInternal(topic)
+        ? "only brokers can write to the internal topic '" + topic + "'"
+        : TopicName.problemOf(topic);
+  }
+
+  private ProducerException bufferFullFailure(ProducerRecord<?, ?> record, long size) {
+    if (size > memory.limit()) {
+      return new ProducerException(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          record.topic(),
+          record.partition(),
+          false,
+          "the record needs %d bytes, but tidemark.producer.buffer-memory is only %d"
+              .formatted(size, memory.limit()));
+    }
+    return memory.isClosed()
+        ? new ProducerException(
+            ErrorCode.PRODUCER_CLOSED,
+            record.topic(),
+            record.partition(),
+            false,
+            "the producer is closed")
+        : new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
+  }
+
+  private static ProducerException refusal(ProducerRecord<?, ?> record, String reason) {
+    return new ProducerException(
+        ErrorCode.INVALID_REQUEST, record.topic(), record.partition(), false, reason);
+  }
+
+  CompletionStage<Done> flush() {
+    synchronized (topics) {
+      CompletionStage<Void> flushed =
+          memory.isClosed()
+              ? memory.close()
+              : CompletableFuture.allOf(
+                  topics.values().stream().map(Topic::flush).toArray(CompletableFuture[]::new));
+      return flushed.thenApply(nothing -> Done.getInstance());
+    }
+  }
+
+  CompletionStage<Done> close() {
+    CompletionStage<Void> empty = memory.close();
+    topics.values().forEach(Topic::flush);
+    return empty.thenApply(nothing -> end());
+  }
+
+  private Done end() {
+    synchronized (topics) {
+      topics.values().forEach(topic -> topic.actor().tell(new ProducerActor.Close()));
+      topics.clear();
+    }
+    return Done.getInstance();
+  }
+}
