@@ -5,19 +5,18 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.protocol.TransactionRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The requests that a broker's coordinators send. It finds their receivers, and gives each request
@@ -38,12 +37,14 @@ final class CoordinatorCalls {
   long now;
   long wallClockMs;
 
+  private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final Map<Long, Call> calls = new LinkedHashMap<>();
   private List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
   private long nextRequestId;
 
-  CoordinatorCalls(int self, long firstRequestId) {
+  CoordinatorCalls(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
     this.self = self;
+    this.kinds = List.copyOf(kinds);
     this.nextRequestId = firstRequestId;
   }
 
@@ -54,7 +55,7 @@ final class CoordinatorCalls {
             remember(request, answer, null, Long.MAX_VALUE), self, request));
   }
 
-  /** Asks the controller, a partition's leader or a transaction's coordinator. */
+  /** Asks the controller, a partition's leader or another coordinator. */
   <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
     if (request instanceof ControllerRequest control) {
       effects.add(
@@ -63,9 +64,7 @@ final class CoordinatorCalls {
       return;
     }
     ReplicaRequest<?> addressed =
-        request instanceof TransactionRequest body
-            ? toCoordinator(body)
-            : (ReplicaRequest<?>) request;
+        request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
     PartitionState state = addressed == null ? null : image.partition(addressed.partition());
     if (state == null || state.leader() == PartitionState.NO_LEADER) {
       remember(request, answer, null, now);
@@ -76,12 +75,16 @@ final class CoordinatorCalls {
     }
   }
 
-  private CoordinatorRequest toCoordinator(TransactionRequest body) {
-    Topic topic = image.topicsByName().get(TopicName.TRANSACTIONS);
-    return topic == null
-        ? null
-        : new CoordinatorRequest(
-            new PartitionId(topic.id(), body.partitionOf(topic.partitions())), body);
+  /** Null while the coordinators' topic does not exist. */
+  private ReplicaRequest<?> toCoordinator(Request<?> request) {
+    for (CoordinatorKind<?, ?, ?> kind : kinds) {
+      Optional<Function<Topic, ReplicaRequest<?>>> addressing = kind.addressing(request);
+      if (addressing.isPresent()) {
+        Topic topic = image.topicsByName().get(kind.topic());
+        return topic == null ? null : addressing.get().apply(topic);
+      }
+    }
+    throw new IllegalArgumentException("no coordinator handles " + request);
   }
 
   @SuppressWarnings("unchecked")

@@ -1,10 +1,18 @@
 package io.tidemark.coordinator;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * Connects a kind of state machine with its internal topic.
+ * Connects a kind of state machine with its internal topic. The runtime knows nothing else of it.
  *
  * @param <Q> type of requests
  * @param <A> type of answers
@@ -12,6 +20,22 @@ import io.tidemark.protocol.PartitionId;
  */
 public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
   String topic();
+
+  /**
+   * Passes a request on if it is for a coordinator of this kind on this broker.
+   *
+   * @param to takes the request in the state machine's terms
+   * @return whether it was passed on; if not, neither callback was called
+   */
+  boolean route(Request<?> request, Consumer<Response> answer, BiConsumer<Q, Consumer<A>> to);
+
+  /**
+   * How a request gets to its coordinator on whichever broker: the function wraps it for the leader
+   * of a partition of {@link #topic}. Empty when this kind does not take the request in this way.
+   */
+  default Optional<Function<Topic, ReplicaRequest<?>>> addressing(Request<?> request) {
+    return Optional.empty();
+  }
 
   /** The partition whose leader handles the request. */
   int partitionOf(Q request, int partitions);

@@ -1,38 +1,31 @@
 package io.tidemark.coordinator;
 
-import io.tidemark.coordinator.group.GroupRecord;
-import io.tidemark.coordinator.group.GroupSettings;
-import io.tidemark.coordinator.group.GroupsKind;
-import io.tidemark.coordinator.transaction.TransactionRecord;
-import io.tidemark.coordinator.transaction.TransactionsKind;
 import io.tidemark.metadata.MetadataImage;
-import io.tidemark.protocol.CoordinatorRequest;
-import io.tidemark.protocol.FetchResponse.CurrentLeader;
-import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.GroupResponse;
-import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
-import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.protocol.TransactionResponse;
-import io.tidemark.protocol.WriteMarkerRequest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
-/** The group and transaction coordinators of one broker, as a pure core. */
+/** The coordinators of all kinds on one broker, as a pure core. */
 public final class CoordinatorRuntime {
   private final CoordinatorCalls calls;
-  private final CoordinatorSet<GroupRequest, GroupResponse, GroupRecord> groups;
-  private final CoordinatorSet<TransactionRequest, TransactionResponse, TransactionRecord>
-      transactions;
+  private final List<CoordinatorKind<?, ?, ?>> kinds;
+  private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
 
   /**
+   * @param kinds each one with a topic of its own
    * @param firstRequestId higher than all earlier request IDs of this process
    */
-  public CoordinatorRuntime(int self, GroupSettings settings, long firstRequestId) {
-    this.calls = new CoordinatorCalls(self, firstRequestId);
-    this.groups = new CoordinatorSet<>(new GroupsKind(settings), calls);
-    this.transactions = new CoordinatorSet<>(new TransactionsKind(settings.log()), calls);
+  public CoordinatorRuntime(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
+    List<String> topics = kinds.stream().map(CoordinatorKind::topic).toList();
+    if (Set.copyOf(topics).size() < topics.size()) {
+      throw new IllegalArgumentException("each kind of coordinator needs its own topic: " + topics);
+    }
+    this.kinds = List.copyOf(kinds);
+    this.calls = new CoordinatorCalls(self, kinds, firstRequestId);
+    kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, calls)));
   }
 
   /**
@@ -55,34 +48,29 @@ public final class CoordinatorRuntime {
     MetadataImage before = calls.image;
     if (image.nextOffset() >= before.nextOffset()) {
       calls.image = image;
-      groups.imageChanged(before);
-      transactions.imageChanged(before);
+      sets.forEach(set -> set.imageChanged(before));
       calls.failLostCalls();
     }
     return calls.takeEffects();
   }
 
   /**
-   * Handles a request for a coordinator of this broker. A bare {@link TransactionRequest} goes to
-   * its coordinator on whichever broker.
+   * Handles a request for a coordinator of this broker. One with an {@link
+   * CoordinatorKind#addressing} goes to its coordinator on whichever broker.
    *
    * @param answer gets exactly one answer
+   * @throws IllegalArgumentException when no kind takes the request
    */
   public List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer) {
-    if (request instanceof GroupRequest group) {
-      groups.asked(group, answer::accept);
-    } else if (request instanceof CoordinatorRequest carried) {
-      transactions.asked(carried.body(), answer::accept);
-    } else if (request instanceof WriteMarkerRequest marker) {
-      groups.asked(
-          new GroupRequest.WriteMarker(marker),
-          done ->
-              answer.accept(new ProduceResponse(done.error(), -1, -1, CurrentLeader.UNKNOWN, "")));
-    } else if (request instanceof TransactionRequest body) {
-      calls.ask(body, answer::accept);
-    } else {
+    for (CoordinatorSet<?, ?, ?> set : sets) {
+      if (set.offer(request, answer)) {
+        return calls.takeEffects();
+      }
+    }
+    if (kinds.stream().allMatch(kind -> kind.addressing(request).isEmpty())) {
       throw new IllegalArgumentException("no coordinator handles " + request);
     }
+    calls.ask(request, answer::accept);
     return calls.takeEffects();
   }
 
@@ -94,18 +82,16 @@ public final class CoordinatorRuntime {
   /** Call it every 50 ms, unless the core is idle. */
   public List<CoordinatorRuntimeEffect> timePassed() {
     calls.failLostCalls();
-    groups.timePassed();
-    transactions.timePassed();
+    sets.forEach(CoordinatorSet::timePassed);
     return calls.takeEffects();
   }
 
   public boolean isIdle() {
-    return calls.isIdle() && groups.isIdle() && transactions.isIdle();
+    return calls.isIdle() && sets.stream().allMatch(CoordinatorSet::isIdle);
   }
 
   /** Refuses the requests that wait for this broker's coordinators. */
   public void stop() {
-    groups.stop();
-    transactions.stop();
+    sets.forEach(CoordinatorSet::stop);
   }
 }

@@ -5,6 +5,8 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +68,12 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
     return topics;
   }
 
-  void asked(Q request, Consumer<A> answer) {
+  /** Returns whether the request is for this kind, which then answers it. */
+  boolean offer(Request<?> request, Consumer<Response> answer) {
+    return kind.route(request, answer, this::asked);
+  }
+
+  private void asked(Q request, Consumer<A> answer) {
     Topic topic = calls.image.topicsByName().get(kind.topic());
     CoordinatorPartition<Q, A, R> replica =
         topic == null ? null : led.get(kind.partitionOf(request, topic.partitions()));

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.broker.CoordinatorKinds;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
@@ -32,7 +33,7 @@ final class CoordinatorRuntimeShell {
     this.broker = broker;
     this.node = broker.node();
     this.sim = node.sim;
-    this.core = new CoordinatorRuntime(node.id, SETTINGS, 0);
+    this.core = new CoordinatorRuntime(node.id, CoordinatorKinds.all(SETTINGS), 0);
   }
 
   void imageChanged(MetadataImage image) {

@@ -1,5 +1,7 @@
 package io.tidemark.broker.actor;
 
+import io.tidemark.broker.CoordinatorKinds;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -180,7 +182,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
             CoordinatorRuntimeActor.create(
                 new CoordinatorRuntimeActor.Setup(
                     self,
-                    setup.groups(),
+                    CoordinatorKinds.all(setup.groups()),
                     (request, answer) -> running.ask(request, true, answer::accept),
                     setup.locator(),
                     (request, answer) -> broker.tell(new Control(request, answer::accept)))),

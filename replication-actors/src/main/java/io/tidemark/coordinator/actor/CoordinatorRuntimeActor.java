@@ -10,9 +10,9 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.coordinator.CoordinatorKind;
 import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
-import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ReplicaRequest;
@@ -46,7 +46,7 @@ public final class CoordinatorRuntimeActor
    */
   public record Setup(
       int self,
-      GroupSettings groups,
+      List<CoordinatorKind<?, ?, ?>> kinds,
       BiConsumer<ReplicaRequest<?>, Consumer<Response>> replicas,
       PeerLocator locator,
       BiConsumer<ControllerRequest, Consumer<Response>> controller) {}
@@ -83,7 +83,7 @@ public final class CoordinatorRuntimeActor
     this.setup = setup;
     this.image = image;
     // Answers from before a restart must not match a new request.
-    this.core = new CoordinatorRuntime(setup.self(), setup.groups(), System.nanoTime() - ORIGIN);
+    this.core = new CoordinatorRuntime(setup.self(), setup.kinds(), System.nanoTime() - ORIGIN);
     this.leaders =
         new RemoteLeaders(
             setup.locator(),

@@ -3,11 +3,18 @@ package io.tidemark.coordinator.group;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorKind;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.WriteMarkerRequest;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** The coordinators of consumer groups. */
 public record GroupsKind(GroupSettings settings)
@@ -15,6 +22,25 @@ public record GroupsKind(GroupSettings settings)
   @Override
   public String topic() {
     return TopicName.GROUPS;
+  }
+
+  @Override
+  public boolean route(
+      Request<?> request,
+      Consumer<Response> answer,
+      BiConsumer<GroupRequest, Consumer<GroupResponse>> to) {
+    if (request instanceof GroupRequest group) {
+      to.accept(group, answer::accept);
+      return true;
+    }
+    if (request instanceof WriteMarkerRequest marker) {
+      to.accept(
+          new GroupRequest.WriteMarker(marker),
+          done ->
+              answer.accept(new ProduceResponse(done.error(), -1, -1, CurrentLeader.UNKNOWN, "")));
+      return true;
+    }
+    return false;
   }
 
   @Override

@@ -4,10 +4,19 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorKind;
 import io.tidemark.coordinator.CoordinatorSettings;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.protocol.TransactionRequest;
 import io.tidemark.protocol.TransactionResponse;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** The coordinators of transactions. */
 public record TransactionsKind(CoordinatorSettings settings)
@@ -15,6 +24,30 @@ public record TransactionsKind(CoordinatorSettings settings)
   @Override
   public String topic() {
     return TopicName.TRANSACTIONS;
+  }
+
+  @Override
+  public boolean route(
+      Request<?> request,
+      Consumer<Response> answer,
+      BiConsumer<TransactionRequest, Consumer<TransactionResponse>> to) {
+    if (request instanceof CoordinatorRequest carried) {
+      to.accept(carried.body(), answer::accept);
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  public Optional<Function<Topic, ReplicaRequest<?>>> addressing(Request<?> request) {
+    return request instanceof TransactionRequest body
+        ? Optional.of(topic -> addressed(body, topic))
+        : Optional.empty();
+  }
+
+  private CoordinatorRequest addressed(TransactionRequest body, Topic topic) {
+    return new CoordinatorRequest(
+        new PartitionId(topic.id(), partitionOf(body, topic.partitions())), body);
   }
 
   @Override

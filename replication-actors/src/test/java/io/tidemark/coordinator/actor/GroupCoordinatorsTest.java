@@ -7,17 +7,14 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.broker.CoordinatorKinds;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.MemoryReplica;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.CommittedOffset;
-import io.tidemark.protocol.DeleteRecordsRequest;
-import io.tidemark.protocol.DeleteRecordsResponse;
-import io.tidemark.protocol.FetchRequest;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
@@ -25,24 +22,15 @@ import io.tidemark.protocol.GroupRequest.Heartbeat;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
-import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.protocol.ReplicaRequest;
-import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TopicName;
-import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -54,114 +42,13 @@ import org.junit.jupiter.api.Test;
 /** The coordinators of a broker, over a replica that answers as the test says. */
 class GroupCoordinatorsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final int SELF = 1;
+  private static final int SELF = MemoryReplica.SELF;
   private static final UUID GROUPS = new UUID(1, 1);
   private static final UUID ORDERS = new UUID(2, 2);
   private static final PartitionId ORDERS_0 = new PartitionId(ORDERS, 0);
 
-  /** A log of one partition; each answer to a write is an error while there are any left. */
-  private static final class Replica {
-    private final Deque<ErrorCode> errors = new ArrayDeque<>();
-    private final List<ByteBuffer> batches = new ArrayList<>();
-    private long start;
-    private int epoch = 1;
-    private long end;
-    private int refused;
-    private int fetches;
-    private boolean damaged;
-
-    synchronized void fails(ErrorCode... next) {
-      errors.addAll(List.of(next));
-    }
-
-    synchronized void leadsIn(int newEpoch) {
-      epoch = newEpoch;
-    }
-
-    synchronized int fetches() {
-      return fetches;
-    }
-
-    synchronized int refused() {
-      return refused;
-    }
-
-    synchronized ReplicaResponse answer(ReplicaRequest<?> request) {
-      CurrentLeader leader = new CurrentLeader(SELF, epoch);
-      if (request instanceof ProduceRequest produce) {
-        ErrorCode error = errors.isEmpty() ? ErrorCode.NONE : errors.poll();
-        if (produce.leaderEpoch() != epoch) {
-          error = ErrorCode.FENCED_LEADER_EPOCH;
-        }
-        long base = end;
-        if (error == ErrorCode.NONE || error == ErrorCode.REQUEST_TIMED_OUT) {
-          append(produce.batches());
-        }
-        refused += error == ErrorCode.NONE ? 0 : 1;
-        return new ProduceResponse(error, base, 0, leader, "");
-      } else if (request instanceof FetchRequest fetch) {
-        fetches++;
-        return read(fetch.fetchOffset());
-      } else if (request instanceof DeleteRecordsRequest) {
-        return new DeleteRecordsResponse(ErrorCode.NONE, start, leader);
-      }
-      return ListOffsetsResponse.of(start, leader);
-    }
-
-    synchronized void holds(ByteBuffer batch) {
-      append(batch);
-    }
-
-    synchronized void deletesItsFirstBatch() {
-      start = RecordBatch.at(batches.remove(0), 0).nextOffset();
-    }
-
-    /** Its disk has lost it. */
-    synchronized ByteBuffer losesItsFirstBatch() {
-      return batches.remove(0);
-    }
-
-    synchronized void findsItsFirstBatch(ByteBuffer lost) {
-      batches.add(0, lost);
-    }
-
-    /** Until it is not any more, its disk gives nothing back. */
-    synchronized void isDamaged(boolean now) {
-      damaged = now;
-    }
-
-    synchronized long end() {
-      return end;
-    }
-
-    /** As a leader stamps it. */
-    private void append(ByteBuffer batch) {
-      ByteBuffer stamped = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
-      stamped.putLong(0, end).putInt(12, epoch);
-      batches.add(stamped);
-      end = RecordBatch.at(stamped, 0).nextOffset();
-    }
-
-    /** One batch at a time. */
-    private FetchResponse read(long offset) {
-      if (damaged) {
-        return FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, SELF, epoch);
-      }
-      if (offset < start) {
-        return FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, SELF, epoch);
-      }
-      FetchResponse head = FetchResponse.of(end, start, SELF, epoch);
-      for (ByteBuffer batch : batches) {
-        if (RecordBatch.at(batch, 0).baseOffset() >= offset) {
-          return head.withRecords(batch.duplicate());
-        }
-      }
-      return head;
-    }
-  }
-
-  private final Replica replica = new Replica();
-  private final Replica second = new Replica();
+  private final MemoryReplica replica = new MemoryReplica();
+  private final MemoryReplica second = new MemoryReplica();
   private final AtomicInteger failures = new AtomicInteger();
   private ActorTestKit kit;
   private TestProbe<GroupAnswered> member;
@@ -178,7 +65,7 @@ class GroupCoordinatorsTest {
             CoordinatorRuntimeActor.create(
                 new CoordinatorRuntimeActor.Setup(
                     SELF,
-                    GroupSettings.DEFAULT,
+                    CoordinatorKinds.all(GroupSettings.DEFAULT),
                     (request, answer) -> {
                       if (failures.getAndDecrement() > 0) {
                         throw new IllegalStateException("fails as the test says");

@@ -1,0 +1,151 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.DescribeProducersRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** A toy kind of coordinator that the runtime has never heard of: it adds numbers. */
+final class CounterKind
+    implements CoordinatorKind<CounterKind.Add, CounterKind.Sum, CounterKind.Stored> {
+  static final String TOPIC = "counters";
+
+  record Add(long amount) implements Request<Sum> {
+    @Override
+    public Sum refused(ErrorCode error, String reason) {
+      return new Sum(error, -1);
+    }
+  }
+
+  /** Goes to the coordinator's broker, whichever it is. */
+  record Ping() implements Request<Sum> {
+    @Override
+    public Sum refused(ErrorCode error, String reason) {
+      return new Sum(error, -1);
+    }
+  }
+
+  record Sum(ErrorCode error, long value) implements Response {}
+
+  /**
+   * @param sum −1 for no change
+   */
+  record Stored(int epoch, long sum) implements CoordinatorRecord {
+    @Override
+    public int estimatedBytes() {
+      return 12;
+    }
+  }
+
+  private static final class Counter implements StateMachine<Add, Sum, Stored> {
+    private final int epoch;
+    private final CoordinatorLog<Stored> log;
+    private long sum;
+
+    Counter(int epoch, CoordinatorLog<Stored> log) {
+      this.epoch = epoch;
+      this.log = log;
+    }
+
+    @Override
+    public Stored started() {
+      return new Stored(epoch, -1);
+    }
+
+    @Override
+    public void load(Stored record) {
+      sum = record.sum() < 0 ? sum : record.sum();
+    }
+
+    @Override
+    public void lead(long firstOffset, long now) {}
+
+    @Override
+    public void on(Add request, Consumer<Sum> answer, long now) {
+      sum += request.amount();
+      log.append(() -> new Stored(epoch, sum));
+      answer.accept(new Sum(ErrorCode.NONE, sum));
+    }
+
+    @Override
+    public void topicsChanged(Map<String, TopicPartitions> topics) {}
+
+    @Override
+    public void timePassed(long now, long wallClockMs) {}
+
+    @Override
+    public Sum refused(ErrorCode error, String reason) {
+      return new Sum(error, -1);
+    }
+
+    @Override
+    public Collection<String> keys() {
+      return List.of("sum");
+    }
+
+    @Override
+    public List<Stored> stateOf(String key) {
+      return List.of(new Stored(epoch, sum));
+    }
+  }
+
+  @Override
+  public String topic() {
+    return TOPIC;
+  }
+
+  @Override
+  public boolean route(
+      Request<?> request, Consumer<Response> answer, BiConsumer<Add, Consumer<Sum>> to) {
+    if (request instanceof Add add) {
+      to.accept(add, answer::accept);
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  public Optional<Function<Topic, ReplicaRequest<?>>> addressing(Request<?> request) {
+    return request instanceof Ping
+        ? Optional.of(topic -> new DescribeProducersRequest(new PartitionId(topic.id(), 0)))
+        : Optional.empty();
+  }
+
+  @Override
+  public int partitionOf(Add request, int partitions) {
+    return 0;
+  }
+
+  @Override
+  public Coordinator<Add, Sum, Stored> create(PartitionId partition, int leaderEpoch) {
+    return new Coordinator<>(
+        leaderEpoch, CoordinatorSettings.DEFAULT, log -> new Counter(leaderEpoch, log));
+  }
+
+  @Override
+  public Sum refused(ErrorCode error, String reason) {
+    return new Sum(error, -1);
+  }
+
+  @Override
+  public byte[] encode(Stored record) {
+    return ByteBuffer.allocate(12).putInt(record.epoch()).putLong(record.sum()).array();
+  }
+
+  @Override
+  public Stored decode(byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    return new Stored(in.getInt(), in.getLong());
+  }
+}
