@@ -3,18 +3,17 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.ControllerActivation;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogState;
-import io.tidemark.metadata.Broker;
-import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
-import io.tidemark.quorum.VoterChange;
 import io.tidemark.simulation.Scheduler.Kind;
 
 /** The controller of a process, which decides while its member leads the quorum. */
@@ -25,23 +24,23 @@ final class ControllerShell {
   private final Node node;
   private final Simulation sim;
   private final ControllerCore core;
-  private QuorumEffect.BecameLeader led;
-  private boolean active;
-  private int activation;
+  private final ControllerActivation activation;
+  private int activations;
 
   ControllerShell(QuorumShell quorum) {
     this.quorum = quorum;
     this.node = quorum.node;
     this.sim = node.sim;
+    this.activation = new ControllerActivation(node.id);
     this.core = new ControllerCore(sim.shape.controller());
   }
 
   boolean isActive() {
-    return active;
+    return activation.isActive();
   }
 
   void led(QuorumEffect.BecameLeader now) {
-    led = now;
+    activation.becameLeader(now);
     activate();
   }
 
@@ -53,14 +52,14 @@ final class ControllerShell {
 
   /** It begins when all that was committed before it is known. */
   private void activate() {
-    MetadataImage image = quorum.image();
-    if (led != null && !active && image.nextOffset() == led.firstOffset()) {
-      active = true;
-      int mine = ++activation;
-      sim.coverage.count("controller-activated");
-      control(new ControllerInput.Activated(led.epoch(), image, led.firstOffset()));
-      tick(mine);
-    }
+    activation.activate(quorum.image()).ifPresent(this::activated);
+  }
+
+  private void activated(ControllerInput.Activated activated) {
+    int mine = ++activations;
+    sim.coverage.count("controller-activated");
+    control(activated);
+    tick(mine);
   }
 
   private void tick(int mine) {
@@ -69,7 +68,7 @@ final class ControllerShell {
         Kind.TIMER,
         "controller tick",
         () -> {
-          if (active && activation == mine && quorum.isAlive()) {
+          if (isActive() && activations == mine && quorum.isAlive()) {
             control(new ControllerInput.Tick());
             tick(mine);
           }
@@ -77,9 +76,7 @@ final class ControllerShell {
   }
 
   void deactivate() {
-    led = null;
-    if (active) {
-      active = false;
+    if (activation.lostLeadership()) {
       control(new ControllerInput.Deactivated());
     }
   }
@@ -96,20 +93,22 @@ final class ControllerShell {
     if (changes && !sim.faults.voters().mayChangeVoters()) {
       quorum.answer(
           token, new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));
-    } else if (active && request instanceof ControllerRequest.AddVoter add) {
-      Broker broker = quorum.image().brokers().get(add.brokerId());
-      if (broker == null) {
-        ErrorCode error = ErrorCode.BROKER_ID_NOT_REGISTERED;
-        quorum.answer(token, new ControllerResponse.Failed(error, "not registered"));
-      } else {
-        Voter voter = new Voter(broker.id(), broker.directoryId(), broker.address());
-        quorum.give(new QuorumInput.VoterChangeRequested(token, new VoterChange.Add(voter)));
-      }
-    } else if (active && request instanceof ControllerRequest.RemoveVoter remove) {
-      VoterChange change = new VoterChange.Remove(remove.brokerId());
-      quorum.give(new QuorumInput.VoterChangeRequested(token, change));
-    } else {
+      return;
+    }
+    QuorumCore member = quorum.core();
+    QuorumRequests.Route route =
+        QuorumRequests.route(
+            request,
+            new QuorumRequests.View(
+                member.isLeader(), isActive(), quorum.image(), member.voters()));
+    if (route instanceof QuorumRequests.ToController) {
       control(new ControllerInput.Requested(token, sim.rules.controllerRequest(quorum, request)));
+    } else if (route instanceof QuorumRequests.ChangeVoters voters) {
+      quorum.give(new QuorumInput.VoterChangeRequested(token, voters.change()));
+    } else if (route instanceof QuorumRequests.Refuse refusal) {
+      quorum.answer(token, refusal.response());
+    } else {
+      throw new IllegalArgumentException("no simulated client sends " + request);
     }
   }
 
@@ -119,10 +118,12 @@ final class ControllerShell {
         quorum.answer(reply.token(), reply.response());
       } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
         askLogEnd(ask);
-      } else if (effect instanceof ControllerEffect.Append append && led != null) {
+      } else if (effect instanceof ControllerEffect.Append append
+          && activation.epoch().isPresent()) {
         quorum.give(
             new QuorumInput.AppendRequested(
-                led.epoch(), sim.metadata.batchOf(append.records(), sim.now / MS)));
+                activation.epoch().getAsInt(),
+                sim.metadata.batchOf(append.records(), sim.now / MS)));
       }
     }
   }

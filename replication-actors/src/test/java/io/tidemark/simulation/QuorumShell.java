@@ -2,11 +2,10 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.protocol.ReplicaResponse;
@@ -131,11 +130,7 @@ final class QuorumShell {
     } else if (effect instanceof QuorumEffect.VotersAppended appended) {
       controller.votersAppended(appended.offset());
     } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
-      answer(
-          answer.token(),
-          answer.error() == ErrorCode.NONE
-              ? new ControllerResponse.Done(ErrorCode.NONE)
-              : new ControllerResponse.Failed(answer.error(), answer.message()));
+      answer(answer.token(), QuorumRequests.responseOf(answer));
     } else if (effect instanceof QuorumEffect.TakeSnapshot) {
       takeSnapshot();
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {

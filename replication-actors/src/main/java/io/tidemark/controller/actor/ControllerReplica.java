@@ -1,5 +1,10 @@
 package io.tidemark.controller.actor;
 
+import java.util.OptionalInt;
+import io.tidemark.controller.ControllerActivation;
+import io.tidemark.controller.QuorumRequests;
+import io.tidemark.quorum.ClusterCheck;
+
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -15,6 +20,7 @@ import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.LateVoters;
 import io.tidemark.controller.Refusal;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
@@ -64,9 +70,6 @@ import java.util.function.Supplier;
  * <p>It stops when its log fails. After a restart, it recovers the state that is on disk.
  */
 public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
-  /** Path of a node's quorum member. */
-  public static final String PATH = "/system/tidemark/controller";
-
   /** Tells this node's broker the metadata that this node has applied. */
   public record ImageChanged(MetadataImage image) implements BrokerMessage.Local {}
 
@@ -127,8 +130,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final QuorumTransport transport;
   private final LateVoters lateVoters;
   private final CommittedMetadata metadata;
-  private QuorumEffect.BecameLeader led;
-  private boolean active;
+  private final ControllerActivation activation; private final ClusterCheck cluster;
 
   private ControllerReplica(
       ActorContext<ReplicaMessage> context, TimerScheduler<ReplicaMessage> timers, Setup setup) {
@@ -140,7 +142,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     this.controller = new ControllerCore(setup.controller());
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.transport = new QuorumTransport(context, quorum::addressOf, setup.clusterId());
-    this.lateVoters = new LateVoters(setup.member());
+    this.activation = new ControllerActivation(setup.member().self()); this.cluster = new ClusterCheck(setup.clusterId()); this.lateVoters = new LateVoters(setup.member());
     this.log =
         new LogAccess(
             context,
@@ -162,7 +164,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   public Receive<ReplicaMessage> createReceive() {
     return newReceiveBuilder()
         .onMessage(ReplicaMessage.Ask.class, this::onAsk)
-        .onMessage(QuorumAsk.class, m -> transport.isForeign(m.clusterId()) ? this : onAsk(m.ask()))
+        .onMessage(QuorumAsk.class, m -> cluster.isForeign(m.clusterId()) ? this : onAsk(m.ask()))
         .onMessage(
             ReplicaMessage.Reply.class,
             m -> run(new QuorumInput.Answered(m.requestId(), m.response())))
@@ -210,21 +212,20 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new QuorumInput.HelloArrived(token, hello.request()));
   }
 
-  /** The core must not hear of another cluster: it would force its own epoch on that cluster. */
   private Behavior<ReplicaMessage> onHelloReply(HelloReply reply) {
     HelloResponse from = reply.response();
-    if (!transport.isForeign(reply.clusterId())) {
-      return run(new QuorumInput.HelloAnswered(from));
-    }
-    if (from.leaderId() == from.id()) {
-      // That controller rejects this node's broker, which tells the application why.
-      var way = transport.senderTo(from.address());
-      setup.broker().tell(new ControllerMoved(from.id(), from.address(), way));
-    }
-    return this;
+    return switch (cluster.check(from, reply.clusterId())) {
+      case ACCEPT -> run(new QuorumInput.HelloAnswered(from));
+      case IGNORE -> this;
+      case FOREIGN_LEADER -> {
+        var sender = transport.senderTo(from.address());
+        setup.broker().tell(new ControllerMoved(from.id(), from.address(), sender));
+        yield this;
+      }
+    };
   }
 
-  private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk ask) {
+private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk ask) {
     long token =
         pendingRequests.<ControllerResponse>remember(
             response ->
@@ -232,39 +233,23 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
                     .tell(
                         new ControllerAnswered(
                             ask.requestId(), response, System.currentTimeMillis())));
-    if (active && ask.request() instanceof ControllerRequest.AddVoter add) {
-      addVoter(token, add.brokerId());
-    } else if (active && ask.request() instanceof ControllerRequest.RemoveVoter remove) {
-      VoterChange change = new VoterChange.Remove(remove.brokerId());
-      run(new QuorumInput.VoterChangeRequested(token, change));
-    } else if (quorum.isLeader() && ask.request() instanceof ControllerRequest.DescribeQuorum) {
-      pendingRequests.answer(
-          token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
-    } else if (active
-        && ask.request() instanceof ControllerRequest.UnregisterBroker gone
-        && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
-      String reason = "broker %d is a voter; remove the voter first";
-      pendingRequests.answer(
-          token, Refusal.refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
-    } else {
+    var view = new QuorumRequests.View(quorum.isLeader(), activation.isActive(), metadata.image(), quorum.voters());
+    QuorumRequests.Route route = QuorumRequests.route(ask.request(), view);
+    if (route instanceof QuorumRequests.ToController) {
       control(new ControllerInput.Requested(token, ask.request()));
+    } else if (route instanceof QuorumRequests.ChangeVoters voters) {
+      run(new QuorumInput.VoterChangeRequested(token, voters.change()));
+    } else if (route instanceof QuorumRequests.Describe) {
+      pendingRequests.answer(token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
+    } else if (route instanceof QuorumRequests.Refuse refusal) {
+      pendingRequests.answer(token, refusal.response());
+    } else {
+      throw new IllegalArgumentException("unknown route " + route);
     }
     return this;
   }
 
-  private void addVoter(long token, int id) {
-    Broker broker = metadata.image().brokers().get(id);
-    if (broker == null) {
-      pendingRequests.answer(
-          token,
-          Refusal.refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id));
-      return;
-    }
-    Voter voter = new Voter(id, broker.directoryId(), broker.address());
-    run(new QuorumInput.VoterChangeRequested(token, new VoterChange.Add(voter)));
-  }
-
-  private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
+private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
     lateVoters
         .next(metadata.image(), quorum.voters())
         .ifPresent(
@@ -350,20 +335,18 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
           new QuorumInput.SnapshotMade(
               metadata.image().nextOffset(), MetadataSnapshot.of(metadata.image())));
     } else if (effect instanceof QuorumEffect.BecameLeader now) {
-      led = now;
+      activation.becameLeader(now);
       activate();
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       deactivate();
     } else if (effect instanceof QuorumEffect.LeaderKnown known) {
-      leaderKnown(known);
+      if (activation.mayAnnounce(known.leaderId())) { notifyBroker(known.leaderId()); }
     } else if (effect instanceof QuorumEffect.VotersAppended appended) {
       control(new ControllerInput.ControlRecordAppended(appended.offset()));
     } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
       pendingRequests.answer(
           answer.token(),
-          answer.error() == ErrorCode.NONE
-              ? new ControllerResponse.Done(ErrorCode.NONE)
-              : new ControllerResponse.Failed(answer.error(), answer.message()));
+          QuorumRequests.responseOf(answer));
     } else if (effect instanceof QuorumEffect.Message message) {
       transport.deliver(message);
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
@@ -424,43 +407,30 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  /** Activates the controller after all earlier committed records are applied. */
   private void activate() {
-    if (led != null && !active && metadata.image().nextOffset() == led.firstOffset()) {
-      active = true;
-      timers.startTimerWithFixedDelay(new ControllerTick(), CONTROLLER_TICK);
-      if (lateVoters.areExpected()) {
-        timers.startTimerWithFixedDelay(new AddLateVoter(), LATE_VOTER_TICK);
-      }
-      getContext()
-          .getLog()
-          .info(
-              "broker {} is the active controller in epoch {}", setup.member().self(), led.epoch());
-      control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
-      notifyBroker(setup.member().self());
+    activation.activate(metadata.image()).ifPresent(this::activated);
+  }
+
+  private void activated(ControllerInput.Activated activated) {
+    int self = setup.member().self();
+    timers.startTimerWithFixedDelay(new ControllerTick(), CONTROLLER_TICK);
+    if (lateVoters.areExpected()) {
+      timers.startTimerWithFixedDelay(new AddLateVoter(), LATE_VOTER_TICK);
     }
+    getContext().getLog().info("broker {} is the active controller in epoch {}", self, activated.epoch());
+    control(activated);
+    notifyBroker(self);
   }
 
   private void deactivate() {
-    led = null;
-    if (active) {
-      active = false;
+    if (activation.lostLeadership()) {
       timers.cancel(new ControllerTick());
       timers.cancel(new AddLateVoter());
       control(new ControllerInput.Deactivated());
     }
   }
 
-  /**
-   * Until this leader is active, it would reject the broker's requests, which are then repeated.
-   */
-  private void leaderKnown(QuorumEffect.LeaderKnown known) {
-    if (active || known.leaderId() != setup.member().self()) {
-      notifyBroker(known.leaderId());
-    }
-  }
-
-  private void imageChanged(MetadataImage newer) {
+private void imageChanged(MetadataImage newer) {
     setup.broker().tell(new VotersKnown(quorum.voters()));
     setup.broker().tell(new ImageChanged(newer));
   }
@@ -494,11 +464,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  /** Drops records of a leadership that has ended. */
+  
   private void append(List<MetadataRecord> records) {
-    if (led != null) {
+    OptionalInt epoch = activation.epoch(); if (epoch.isPresent()) {
       ByteBuffer batch = MetadataFeed.batchOf(records, System.currentTimeMillis());
-      run(new QuorumInput.AppendRequested(led.epoch(), batch));
+      run(new QuorumInput.AppendRequested(epoch.getAsInt(), batch));
     }
   }
 }

@@ -25,6 +25,9 @@ final class QuorumTransport {
   /** The answer to {@link #askLogEnd}. */
   record LogEnd(ControllerInput.LogEndReported report) implements ReplicaMessage.Local {}
 
+  /** Path of a node's quorum member. */
+  private static final String PATH = "/system/tidemark/controller";
+
   private static final Duration LOG_END_ANSWER = Duration.ofSeconds(1);
 
   private final ActorContext<ReplicaMessage> context;
@@ -66,12 +69,6 @@ final class QuorumTransport {
     send(send.to(), own == null ? ask : new ReplicaMessage.QuorumAsk(own, ask));
   }
 
-  /** Whether a sender belongs to another cluster. A new directory belongs to none yet. */
-  boolean isForeign(UUID ofSender) {
-    UUID own = clusterId.get();
-    return own != null && ofSender != null && !own.equals(ofSender);
-  }
-
   void send(int to, ReplicaMessage message) {
     String address = addresses.apply(to);
     if (address != null) {
@@ -81,7 +78,7 @@ final class QuorumTransport {
 
   void tell(String address, ReplicaMessage message) {
     members
-        .computeIfAbsent(address, it -> at(it, ControllerReplica.PATH))
+        .computeIfAbsent(address, it -> at(it, PATH))
         .tell(message, akka.actor.ActorRef.noSender());
   }
 
@@ -103,7 +100,7 @@ final class QuorumTransport {
 
   /** Sends requests to a controller from outside this member's actor. */
   Consumer<ReplicaMessage.ControllerAsk> senderTo(String address) {
-    ActorSelection member = at(address, ControllerReplica.PATH);
+    ActorSelection member = at(address, PATH);
     return ask -> member.tell(ask, akka.actor.ActorRef.noSender());
   }
 

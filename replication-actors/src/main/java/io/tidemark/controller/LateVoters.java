@@ -1,4 +1,4 @@
-package io.tidemark.controller.actor;
+package io.tidemark.controller;
 
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.metadata.Broker;
@@ -12,14 +12,14 @@ import java.util.Optional;
  * Adds voters after a single node has created the quorum. Each broker that the settings list as a
  * voter becomes one as soon as it runs.
  */
-final class LateVoters {
+public final class LateVoters {
   private final QuorumMember me;
 
-  LateVoters(QuorumMember me) {
+  public LateVoters(QuorumMember me) {
     this.me = me;
   }
 
-  boolean areExpected() {
+  public boolean areExpected() {
     return me.bootstrap() == Bootstrap.MANUAL;
   }
 
@@ -27,7 +27,7 @@ final class LateVoters {
    * Returns one voter at a time. Skips a broker that is already a voter with another directory,
    * because its old disk may have voted.
    */
-  Optional<Voter> next(MetadataImage image, List<Voter> voters) {
+  public Optional<Voter> next(MetadataImage image, List<Voter> voters) {
     return image.brokers().values().stream()
         .filter(Broker::eligible)
         .filter(broker -> me.voterAddresses().contains(broker.address()))
