@@ -186,7 +186,10 @@ final class ActiveController {
     if (request instanceof ControllerRequest.ListAcls r) {
       return AclChanges.list(r, changes.image());
     }
-    return producerIds.give(changes);
+    if (request instanceof ControllerRequest.InitProducerId) {
+      return producerIds.give(changes);
+    }
+    throw new IllegalArgumentException("the controller does not decide " + request);
   }
 
   /**

@@ -13,6 +13,7 @@ import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The controller as a deterministic state machine. It decides, and its actor writes records and
@@ -42,16 +43,24 @@ public final class ControllerCore {
       deactivate(effects);
     } else if (input instanceof Requested requested) {
       request(requested, nowNanos, effects);
-    } else if (active != null && input instanceof Committed committed) {
-      active.committed(committed.highWatermark(), effects);
-    } else if (active != null && input instanceof Tick) {
-      active.tick(nowNanos, effects);
-    } else if (active != null && input instanceof LogEndReported report) {
-      active.reported(report);
-    } else if (active != null && input instanceof ControlRecordAppended appended) {
-      active.controlRecordAppended(appended.offset());
+    } else if (input instanceof Committed committed) {
+      ifActive(it -> it.committed(committed.highWatermark(), effects));
+    } else if (input instanceof Tick) {
+      ifActive(it -> it.tick(nowNanos, effects));
+    } else if (input instanceof LogEndReported report) {
+      ifActive(it -> it.reported(report));
+    } else if (input instanceof ControlRecordAppended appended) {
+      ifActive(it -> it.controlRecordAppended(appended.offset()));
+    } else {
+      throw new IllegalArgumentException("unknown input " + input);
     }
     return effects;
+  }
+
+  private void ifActive(Consumer<ActiveController> action) {
+    if (active != null) {
+      action.accept(active);
+    }
   }
 
   private void request(Requested requested, long nowNanos, List<ControllerEffect> effects) {

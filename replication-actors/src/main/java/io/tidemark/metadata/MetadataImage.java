@@ -120,6 +120,9 @@ public record MetadataImage(
       draft.acls = acls.plus(r.acl());
     } else if (record instanceof MetadataRecord.AclDeleted r) {
       draft.acls = acls.minus(r.acl());
+    } else if (!(record instanceof MetadataRecord.LeaderStarted
+        || record instanceof MetadataRecord.NoOperation)) {
+      throw new IllegalArgumentException("unknown record " + record);
     }
     return draft.image(offset + 1);
   }

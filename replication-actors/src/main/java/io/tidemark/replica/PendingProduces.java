@@ -140,6 +140,8 @@ final class PendingProduces {
           "epoch %d of producer %d was replaced by epoch %d"
               .formatted(batch.producerEpoch(), batch.producerId(), fenced.currentEpoch());
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
+    } else if (!(verdict instanceof Verdict.Accept)) {
+      throw new IllegalArgumentException("unknown verdict " + verdict);
     } else if (topic.isTooFarAhead(batch.maxTimestamp(), ask.wallClockMs())) {
       String message =
           "timestamp %d is more than %d ms ahead of the leader's clock (%d); check the record's timestamp and both clocks"

@@ -270,9 +270,9 @@ private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
       log.persisted(persisted.state());
       return run(new QuorumInput.LogPersisted(persisted.state()));
     }
-    PartitionLog.Recovered recovered = (PartitionLog.Recovered) wrapped.notice();
+    if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
     return run(new QuorumInput.LogRecovered(recovered.state()));
-  }
+  } throw new IllegalArgumentException("unexpected notice " + wrapped.notice());}
 
   private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
     reads.wasRead(read);

@@ -118,11 +118,11 @@ final class Groups {
           ? leave(group, leave)
           : group.classic.leave(leave.memberId(), now);
     }
-    FetchOffsets fetch = (FetchOffsets) request;
+    if (request instanceof FetchOffsets fetch) {
     List<CommittedOffset> offsets = new ArrayList<>();
     groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
     return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
-  }
+  } throw new IllegalArgumentException("unknown request " + request);}
 
   private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
     String fault = GroupRequests.faultOf(heartbeat);

@@ -341,10 +341,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       node.broker().tell(new ReplicaErased(partition));
       return Behaviors.stopped();
     }
-    PartitionLog.Recovered recovered = (PartitionLog.Recovered) wrapped.notice();
+    if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
     node.broker().tell(new ReplicaRecovered(partition));
     return run(new ReplicaInput.LogRecovered(recovered.state()));
-  }
+  } throw new IllegalArgumentException("unexpected notice " + wrapped.notice());}
 
   private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
     if (LogDamage.isIn(read.failure())) {
