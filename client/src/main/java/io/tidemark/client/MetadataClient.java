@@ -5,7 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.wire.BrokerMessage.AskController;
-import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.wire.BrokerMessage.ListTopics;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;

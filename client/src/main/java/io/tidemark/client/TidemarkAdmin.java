@@ -26,7 +26,7 @@ import io.tidemark.protocol.ControllerResponse.TopicConfigs;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
-import io.tidemark.wire.BrokerMessage.ControllerAnswered;
+import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;

@@ -42,8 +42,8 @@ public final class BrokerConnection {
   /** Blocks while the host's name is resolved. */
   public void connect(Connections connections, String host, int port) {
     try {
-      Connections.Target target =
-          new Connections.Target(Port.CLIENT, new InetSocketAddress(host, port), "");
+      ConnectionTarget target =
+          new ConnectionTarget(Port.CLIENT, new InetSocketAddress(host, port), "");
       Connection connection = connections.connect(target, it -> opened(it, connections.dataLoop()));
       connection
           .closed()

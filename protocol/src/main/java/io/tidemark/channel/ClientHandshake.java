@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 final class ClientHandshake implements Connection.Handler {
   private final Connection connection;
   private final Certificates certificates;
-  private final Connections.Target target;
+  private final ConnectionTarget target;
   private final Consumer<Connection> opened;
   private final String secret;
   private final Frames.Hello hello;
@@ -23,7 +23,7 @@ final class ClientHandshake implements Connection.Handler {
   ClientHandshake(
       Connection connection,
       Credentials own,
-      Connections.Target target,
+      ConnectionTarget target,
       Consumer<Connection> opened) {
     boolean isClient = target.port() == Port.CLIENT;
     SecuritySettings.Login login = own.settings().login();

@@ -32,13 +32,6 @@ public final class Connections implements Extension {
     }
   }
 
-  /**
-   * Whom to call.
-   *
-   * @param node the address of the expected actor system; empty for any
-   */
-  public record Target(Port port, InetSocketAddress address, String node) {}
-
   private final RateLimitedLogger log =
       new RateLimitedLogger(LoggerFactory.getLogger(Connections.class));
   private final ExtendedActorSystem classic;
@@ -82,7 +75,7 @@ public final class Connections implements Extension {
     for (Port port : Port.values()) {
       port.number(config);
     }
-    Proxies.arteryPort(config);
+    ArterySettings.proxyPort(config);
     maximum(config);
   }
 
@@ -121,7 +114,7 @@ public final class Connections implements Extension {
   String host() {
     String bind =
         config.getString(
-            Proxies.arteryPort(config) == 0
+            ArterySettings.proxyPort(config) == 0
                 ? "akka.remote.artery.bind.hostname"
                 : "tidemark.ports.bind-hostname");
     return bind.isEmpty() || bind.startsWith("<") ? self.getHost().orElseThrow() : bind;
@@ -139,7 +132,8 @@ public final class Connections implements Extension {
    *     before it returns
    * @throws IOException when the process has no socket left
    */
-  public Connection connect(Target target, Consumer<Connection> opened) throws IOException {
+  public Connection connect(ConnectionTarget target, Consumer<Connection> opened)
+      throws IOException {
     Connection connection =
         new Connection(
             SocketChannel.open(),
@@ -158,7 +152,7 @@ public final class Connections implements Extension {
 
   /** Starts to answer the clients that connect to the listener. */
   public void serveClients(Listener listener, ClientService service) {
-    int frameBytes = DataChannels.frameBytes(config);
+    int frameBytes = ArterySettings.frameBytes(config);
     ClientMemory memory =
         new ClientMemory(Math.max(2L * frameBytes, Runtime.getRuntime().maxMemory() / 8));
     listener.accept(

@@ -36,8 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class DataChannels implements Extension, MessageSender {
   private static final Logger LOG = LoggerFactory.getLogger(DataChannels.class);
-  private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
-  private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
 
   private static final long RETRY_NANOS = 1_000_000_000;
 
@@ -88,7 +86,7 @@ public final class DataChannels implements Extension, MessageSender {
     this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
     this.self = system.address();
     this.connections = self.hasGlobalScope() && isEnabled(config) ? Connections.get(system) : null;
-    this.maxFrameBytes = frameBytes(config);
+    this.maxFrameBytes = ArterySettings.frameBytes(config);
     if (connections != null) {
       replyFilter.expireOn(connections.dataLoop());
     }
@@ -114,14 +112,6 @@ public final class DataChannels implements Extension, MessageSender {
   }
 
   /**
-   * The maximum message size is that of the actor system's transport, because all nodes share that
-   * limit.
-   */
-  static int frameBytes(Config config) {
-    return (int) Math.max(config.getBytes(FRAME), config.getBytes(LARGE_FRAME));
-  }
-
-  /**
    * Maximum size of a message from an actor system to a replica. The transport drops larger
    * messages without an error for the sender.
    */
@@ -129,8 +119,8 @@ public final class DataChannels implements Extension, MessageSender {
     boolean hasLargeStream =
         !config.getStringList("akka.remote.artery.large-message-destinations").isEmpty();
     return isEnabled(config) || hasLargeStream
-        ? frameBytes(config)
-        : (int) Math.min(Integer.MAX_VALUE, config.getBytes(FRAME));
+        ? ArterySettings.frameBytes(config)
+        : (int) Math.min(Integer.MAX_VALUE, config.getBytes(ArterySettings.FRAME));
   }
 
   /**
@@ -208,7 +198,7 @@ public final class DataChannels implements Extension, MessageSender {
     try {
       InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), to);
       connections.connect(
-          new Connections.Target(Port.DATA, address, node.toString()),
+          new ConnectionTarget(Port.DATA, address, node.toString()),
           connection -> opened(connection, node));
     } catch (IOException | RuntimeException e) {
       LOG.debug(

@@ -7,9 +7,6 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
 import akka.remote.RemoteActorRefProvider;
 import akka.remote.artery.ArteryTransport;
-import com.typesafe.config.Config;
-import io.tidemark.security.SecuritySettings;
-import io.tidemark.settings.SettingsReader;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
@@ -18,44 +15,17 @@ import java.nio.ByteBuffer;
  * then listens on the loopback address only.
  */
 public final class Proxies {
-  private static final String ARTERY_PORT = "tidemark.ports.artery";
-  private static final String BIND_HOST = "akka.remote.artery.bind.hostname";
-
   /** Browsers send cookies, so a request cannot keep to the limit of a greeting. */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   private Proxies() {}
 
   /**
-   * The port of the proxy for Artery; 0 for none.
-   *
-   * @throws IllegalArgumentException with the path, the value and the allowed values
-   */
-  static int arteryPort(Config config) {
-    SettingsReader read = new SettingsReader(config);
-    String value = read.text(ARTERY_PORT);
-    if (value.equals("off")) {
-      return 0;
-    }
-    if (!SecuritySettings.from(config).tls()) {
-      read.fail(ARTERY_PORT, value, "off, because Artery does not use TLS");
-    }
-    if (!read.text(BIND_HOST).equals("127.0.0.1")) {
-      read.fail(
-          BIND_HOST,
-          read.text(BIND_HOST),
-          "127.0.0.1 behind the proxy; set tidemark.ports.bind-hostname instead");
-    }
-    return read.number(
-        value.equals("canonical") ? "akka.remote.artery.canonical.port" : ARTERY_PORT, 1, 65_535);
-  }
-
-  /**
    * If the settings ask for it, opens a port that lets only callers with a node's certificate reach
    * Artery.
    */
   public static void forArtery(ActorSystem<?> system) {
-    int port = arteryPort(system.settings().config());
+    int port = ArterySettings.proxyPort(system.settings().config());
     if (port == 0) {
       return;
     }
@@ -83,7 +53,11 @@ public final class Proxies {
                       return true;
                     }));
     connections
-        .listen("Artery", new InetSocketAddress(connections.host(), port), ARTERY_PORT, protocol)
+        .listen(
+            "Artery",
+            new InetSocketAddress(connections.host(), port),
+            ArterySettings.ARTERY_PORT,
+            protocol)
         .accept((caller, name) -> {});
   }
 

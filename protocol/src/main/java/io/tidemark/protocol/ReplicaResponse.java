@@ -1,6 +1,6 @@
 package io.tidemark.protocol;
 
-/** A replica's response to a {@link ReplicaRequest}. */
+/** A replica's response to a {@code ReplicaRequest}. */
 public sealed interface ReplicaResponse extends Response
     permits FetchResponse,
         ProduceResponse,

@@ -2,7 +2,7 @@ package io.tidemark.protocol;
 
 import io.tidemark.common.ErrorCode;
 
-/** The response to a {@link Request}. */
+/** The response to a {@code Request}. */
 public interface Response {
   ErrorCode error();
 }

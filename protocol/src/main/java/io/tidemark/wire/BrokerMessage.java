@@ -4,10 +4,10 @@ import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -111,17 +111,4 @@ public sealed interface BrokerMessage {
   /** The answer of a group coordinator. */
   @ControlMessage.Name("group-answered")
   record GroupAnswered(long requestId, GroupResponse response) implements ControlMessage {}
-
-  /**
-   * The answer of a controller.
-   *
-   * @param clockMs the controller's clock in ms since the epoch; 0 when it is not included
-   */
-  @ControlMessage.Name("controller-answered")
-  record ControllerAnswered(long requestId, ControllerResponse response, long clockMs)
-      implements ControlMessage {
-    public ControllerAnswered(long requestId, ControllerResponse response) {
-      this(requestId, response, 0);
-    }
-  }
 }

@@ -2,6 +2,7 @@ package io.tidemark.wire;
 
 import akka.actor.typed.ActorRef;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.OptionalField;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage;
@@ -112,6 +113,19 @@ public sealed interface ReplicaMessage {
   /** A request to the active controller. Other nodes answer NOT_CONTROLLER. */
   @ControlMessage.Name("controller-ask")
   record ControllerAsk(
-      long requestId, ControllerRequest request, ActorRef<BrokerMessage.ControllerAnswered> replyTo)
+      long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
       implements ReplicaMessage, ControlMessage {}
+
+  /**
+   * The answer of a controller.
+   *
+   * @param clockMs the controller's clock in ms since the epoch; 0 when it is not included
+   */
+  @ControlMessage.Name("controller-answered")
+  record ControllerAnswered(long requestId, ControllerResponse response, long clockMs)
+      implements ControlMessage {
+    public ControllerAnswered(long requestId, ControllerResponse response) {
+      this(requestId, response, 0);
+    }
+  }
 }

@@ -5,13 +5,13 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
 
-/** An action that a {@link BrokerCore} requests; actions must be executed in order. */
+/** An action that a {@code BrokerCore} requests; actions must be executed in order. */
 public sealed interface BrokerEffect {
 
   /** Sends a request to the leader of the quorum. */
   record AskController(long requestId, ControllerRequest request) implements BrokerEffect {}
 
-  /** Answers a {@link BrokerInput.Requested}. */
+  /** Answers a {@code BrokerInput.Requested}. */
   record Answer(long token, ControllerResponse response) implements BrokerEffect {}
 
   /** Gives a replica its metadata, and starts the replica if necessary. */
@@ -25,7 +25,7 @@ public sealed interface BrokerEffect {
 
   /**
    * Moves a replica's log to a separate folder, so that the replica starts with an empty one. If it
-   * is running, stop it first. This effect is repeated until {@link BrokerInput.LogQuarantined}
+   * is running, stop it first. This effect is repeated until {@code BrokerInput.LogQuarantined}
    * confirms it.
    */
   record QuarantineLog(PartitionId partition) implements BrokerEffect {}

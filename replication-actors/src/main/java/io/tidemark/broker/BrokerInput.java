@@ -7,7 +7,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
 import java.util.UUID;
 
-/** An input of a {@link BrokerCore}. */
+/** An input of a {@code BrokerCore}. */
 public sealed interface BrokerInput {
 
   /** New committed metadata. */
@@ -31,7 +31,7 @@ public sealed interface BrokerInput {
    */
   record Requested(long token, ControllerRequest request) implements BrokerInput {}
 
-  /** A client has asked for a topic; {@link BrokerCore#describe} returns the answer. */
+  /** A client has asked for a topic; {@code BrokerCore.describe} returns the answer. */
   record TopicRequested(String topic) implements BrokerInput {}
 
   /** The replica runs and has applied this metadata. */
@@ -67,6 +67,6 @@ public sealed interface BrokerInput {
   /** This node is about to stop: hand over the leaderships. */
   record LeaveRequested() implements BrokerInput {}
 
-  /** Expected every {@link BrokerCore#TICK_NANOS}. */
+  /** Expected every {@code BrokerCore.TICK_NANOS}. */
   record TimePassed() implements BrokerInput {}
 }

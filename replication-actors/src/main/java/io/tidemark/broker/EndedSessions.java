@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Tells which incarnations of brokers have lost their {@link SessionLease} forever, so that others
+ * Tells which incarnations of brokers have lost their {@code SessionLease} forever, so that others
  * may take over their work. A pure core.
  *
  * <p>The metadata may be outdated, because an ended session never becomes valid again.

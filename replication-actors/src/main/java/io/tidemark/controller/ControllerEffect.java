@@ -6,7 +6,7 @@ import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 
-/** An action that a {@link ControllerCore} requests; actions must be executed in order. */
+/** An action that a {@code ControllerCore} requests; actions must be executed in order. */
 public sealed interface ControllerEffect {
 
   /**
@@ -27,7 +27,7 @@ public sealed interface ControllerEffect {
   record Reply(long token, ControllerResponse response) implements ControllerEffect {}
 
   /**
-   * Asks this broker's replica for its log end. The answer is a {@link
+   * Asks this broker's replica for its log end. The answer is a {@code
    * ControllerInput.LogEndReported} with the broker's epoch.
    */
   record AskLogEnd(PartitionId partition, Broker broker) implements ControllerEffect {}

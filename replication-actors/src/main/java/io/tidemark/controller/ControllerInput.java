@@ -4,7 +4,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 
-/** An input of a {@link ControllerCore}. */
+/** An input of a {@code ControllerCore}. */
 public sealed interface ControllerInput {
 
   /**

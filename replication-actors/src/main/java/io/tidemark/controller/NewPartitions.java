@@ -19,26 +19,34 @@ import java.util.UUID;
  *
  * @param assignment the replicas of each one; empty to choose them here
  */
-record NewPartitions(
+public record NewPartitions(
     String topic, int count, int replicationFactor, List<List<Integer>> assignment) {
+  static final int MAX_PARTITIONS = 1_000;
+
+  /**
+   * When a broker fails, one batch changes all of its partitions, and that batch must not be too
+   * large.
+   */
+  public static final int MAX_PARTITIONS_IN_ALL = 10_000;
+
   /** Null when a topic with {@code present} partitions may have {@code total}. */
   static Failed refuseCount(String topic, int present, int total, MetadataImage image) {
-    if (total <= present || total > TopicCreation.MAX_PARTITIONS) {
+    if (total <= present || total > MAX_PARTITIONS) {
       return refuse(
           ErrorCode.INVALID_PARTITIONS,
           "topic '%s' cannot have %d partitions; allowed: %d to %d",
           topic,
           total,
           present + 1,
-          TopicCreation.MAX_PARTITIONS);
+          MAX_PARTITIONS);
     }
-    if (image.partitions().size() + total - present > TopicCreation.MAX_PARTITIONS_IN_ALL) {
+    if (image.partitions().size() + total - present > MAX_PARTITIONS_IN_ALL) {
       return refuse(
           ErrorCode.INVALID_PARTITIONS,
           "topic '%s' cannot have %d partitions: the limit for all topics together is %d, and %d exist already",
           topic,
           total,
-          TopicCreation.MAX_PARTITIONS_IN_ALL,
+          MAX_PARTITIONS_IN_ALL,
           image.partitions().size());
     }
     return null;

@@ -17,14 +17,6 @@ import java.util.Map;
 
 /** Creates a topic with all of its partitions in one atomic batch. */
 public final class TopicCreation {
-  static final int MAX_PARTITIONS = 1_000;
-
-  /**
-   * When a broker fails, one batch changes all of its partitions, and that batch must not be too
-   * large.
-   */
-  public static final int MAX_PARTITIONS_IN_ALL = 10_000;
-
   private static final int INTERNAL_REPLICAS = 3;
 
   /** Settings that the coordinators depend on, independent of defaults for other topics. */

@@ -3,7 +3,7 @@ package io.tidemark.coordinator;
 import io.tidemark.protocol.Request;
 import java.util.List;
 
-/** An action that a {@link Coordinator} requests. */
+/** An action that a {@code Coordinator} requests. */
 public sealed interface CoordinatorEffect<A, R> {
 
   /**

@@ -4,7 +4,7 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 
-/** An action that {@link CoordinatorRuntime} requests. */
+/** An action that {@code CoordinatorRuntime} requests. */
 public sealed interface CoordinatorRuntimeEffect {
   /**
    * Sends a request to a replica. One on this broker takes it as an internal request, and always

@@ -1,7 +1,7 @@
 package io.tidemark.coordinator;
 
 /**
- * Limits of a {@link Coordinator}.
+ * Limits of a {@code Coordinator}.
  *
  * @param maxPendingReplies maximum number of unanswered requests
  * @param appendBytes maximum size of a batch

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * The state and the rules of a coordinator. It changes its state at once, and appends a record of
- * the change to its {@link CoordinatorLog}. The {@link Coordinator} holds back all answers until
+ * the change to its {@link CoordinatorLog}. The {@code Coordinator} holds back all answers until
  * that record is committed.
  *
  * @param <Q> type of requests

@@ -27,7 +27,7 @@ public sealed interface QuorumEffect {
   record AnswerVote(long token, VoteResponse response) implements QuorumEffect {}
 
   /**
-   * The log has grown. Create a snapshot and return it as {@link QuorumInput.SnapshotMade}, so that
+   * The log has grown. Create a snapshot and return it as {@code QuorumInput.SnapshotMade}, so that
    * older records can be deleted.
    */
   record TakeSnapshot() implements QuorumEffect {}

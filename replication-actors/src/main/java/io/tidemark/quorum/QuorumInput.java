@@ -81,6 +81,6 @@ public sealed interface QuorumInput {
    */
   record ResignRequested() implements QuorumInput {}
 
-  /** The time of {@link QuorumCore#nextDeadline} has come. */
+  /** The time of {@code QuorumCore.nextDeadline} has come. */
   record TimePassed() implements QuorumInput {}
 }

@@ -56,6 +56,6 @@ public sealed interface ReplicaInput {
   record IsrAnswered(long requestId, ErrorCode error, PartitionState state)
       implements ReplicaInput {}
 
-  /** The time of {@link ReplicaCore#nextDeadline} has come. */
+  /** The time of {@code ReplicaCore.nextDeadline} has come. */
   record TimePassed() implements ReplicaInput {}
 }

@@ -1,5 +1,6 @@
 package io.tidemark.replication;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.AbortedRecords;
@@ -9,7 +10,7 @@ import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TransactionRequest;
-import io.tidemark.replica.ReplicaInput;
+import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
 
 /**
@@ -28,7 +29,7 @@ public sealed interface ReplicaEffect {
    * Reads [{@code from}, {@code limit}) in the state {@code log}, adds the records to {@code head}
    * and sends it. All offsets in {@code head} are determined before the records are read.
    *
-   * @param throttled whether {@link ReplicaInput.RecordsSent} must report the number of bytes
+   * @param throttled whether {@code ReplicaInput.RecordsSent} must report the number of bytes
    */
   record ReadAndAnswer(
       long token,
@@ -62,6 +63,22 @@ public sealed interface ReplicaEffect {
           ? AbortedRecords.name(head, records, log.transactions().aborted())
           : head.withRecords(records);
     }
+
+    /**
+     * Ends the answer at the first gap. While the disk was read, records may have been deleted at
+     * the offset or within the range.
+     */
+    public FetchResponse answerUpToGap(ByteBuffer records) {
+      ByteBuffer whole = RecordBatches.upToGap(records, from);
+      return records.hasRemaining() && !whole.hasRemaining()
+          ? failed(ErrorCode.OFFSET_OUT_OF_RANGE)
+          : answerWith(whole);
+    }
+
+    public FetchResponse failed(ErrorCode error) {
+      FetchResponse.CurrentLeader leader = head.currentLeader();
+      return FetchResponse.failed(error, leader.leaderId(), leader.leaderEpoch());
+    }
   }
 
   /**
@@ -82,7 +99,7 @@ public sealed interface ReplicaEffect {
   /** The replica on that broker does not answer: find it again, because it may have moved. */
   record ForgetPeer(int broker) implements ReplicaEffect {}
 
-  /** Asks the transaction coordinator. Its answer is a {@link ReplicaInput.Answered}. */
+  /** Asks the transaction coordinator. Its answer is a {@code ReplicaInput.Answered}. */
   record Verify(long requestId, TransactionRequest.AddPartitions request)
       implements ReplicaEffect {}
 
@@ -91,7 +108,7 @@ public sealed interface ReplicaEffect {
 
   record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
 
-  /** Send {@link ReplicaInput.CheckRetention} now, without waiting for the next interval. */
+  /** Send {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
   record CheckRetention() implements ReplicaEffect {}
 
   /** A message for the log. */

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acl;
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.TopicCreation;
+import io.tidemark.controller.NewPartitions;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
@@ -112,7 +112,7 @@ class MetadataRecordCodecTest {
         MetadataRecordCodec.encode(new PartitionChanged(new PartitionId(ID, 999), large)).length;
     int overheadOfARecord = 16;
     assertTrue(
-        TopicCreation.MAX_PARTITIONS_IN_ALL * (size + overheadOfARecord) < 2 << 20, "size " + size);
+        NewPartitions.MAX_PARTITIONS_IN_ALL * (size + overheadOfARecord) < 2 << 20, "size " + size);
   }
 
   @Test

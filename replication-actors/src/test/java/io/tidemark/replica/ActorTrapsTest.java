@@ -241,7 +241,7 @@ class ActorTrapsTest {
     assertEquals(ErrorCode.DISK_FULL, refused.error());
     assertEquals("9 MiB left", refused.message());
     replica.tell(
-        new PartitionReplica.Request(
+        new LocalReplicas.Request(
             new ProduceRequest(PARTITION, Acks.LEADER, batch("commit")),
             true,
             response -> produced.getRef().tell(new ReplicaMessage.Reply(0, response))));
@@ -313,7 +313,7 @@ class ActorTrapsTest {
 
     ask.replyTo()
         .tell(
-            new BrokerMessage.ControllerAnswered(
+            new ReplicaMessage.ControllerAnswered(
                 ask.requestId(),
                 new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "unknown")));
     BrokerMessage.AskController again = expectSent(BrokerMessage.AskController.class);

@@ -114,7 +114,7 @@ class AuthenticationTest {
         new ClientHandshake(
             connection,
             from,
-            new Connections.Target(port, address, ""),
+            new ConnectionTarget(port, address, ""),
             opened -> {
               opened.open(loop, (kind, body) -> echoes.add(body), 1 << 20);
               result.complete(name.join());

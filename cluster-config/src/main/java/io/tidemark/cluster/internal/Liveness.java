@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal;
 
 import io.tidemark.channel.Connection;
+import io.tidemark.channel.ConnectionTarget;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.Listener;
 import io.tidemark.channel.Port;
@@ -103,7 +104,7 @@ final class Liveness {
     try {
       link.connection =
           connections.connect(
-              new Connections.Target(Port.LIVENESS, link.peer.address(), ""),
+              new ConnectionTarget(Port.LIVENESS, link.peer.address(), ""),
               opened -> {
                 opened.keepIdle();
                 dead.remove(link.broker);

@@ -1,7 +1,5 @@
 package io.tidemark.broker.actor;
 
-import io.tidemark.broker.CoordinatorKinds;
-
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -13,6 +11,7 @@ import io.tidemark.broker.BrokerCore;
 import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.BrokerInput;
 import io.tidemark.broker.BrokerStatus;
+import io.tidemark.broker.CoordinatorKinds;
 import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.controller.actor.ControllerReplica.VotersKnown;
@@ -39,7 +38,6 @@ import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
-import io.tidemark.wire.BrokerMessage.ControllerAnswered;
 import io.tidemark.wire.BrokerMessage.DescribeReplica;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.wire.BrokerMessage.FindReplica;
@@ -47,6 +45,7 @@ import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.wire.BrokerMessage.ListTopics;
 import io.tidemark.wire.Callers;
 import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,10 +1,5 @@
 package io.tidemark.controller.actor;
 
-import java.util.OptionalInt;
-import io.tidemark.controller.ControllerActivation;
-import io.tidemark.controller.QuorumRequests;
-import io.tidemark.quorum.ClusterCheck;
-
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -16,20 +11,19 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.ControllerActivation;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.LateVoters;
-import io.tidemark.controller.Refusal;
+import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.PartitionLog;
-import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataFeed;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.MetadataSnapshot;
-import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
 import io.tidemark.protocol.MetadataRecord;
@@ -37,6 +31,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.quorum.ClusterCheck;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
@@ -50,13 +45,14 @@ import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
-import io.tidemark.wire.BrokerMessage.ControllerAnswered;
 import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import io.tidemark.wire.ReplicaMessage.HelloReply;
 import io.tidemark.wire.ReplicaMessage.QuorumAsk;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -130,7 +126,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final QuorumTransport transport;
   private final LateVoters lateVoters;
   private final CommittedMetadata metadata;
-  private final ControllerActivation activation; private final ClusterCheck cluster;
+  private final ControllerActivation activation;
+  private final ClusterCheck cluster;
 
   private ControllerReplica(
       ActorContext<ReplicaMessage> context, TimerScheduler<ReplicaMessage> timers, Setup setup) {
@@ -142,7 +139,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     this.controller = new ControllerCore(setup.controller());
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.transport = new QuorumTransport(context, quorum::addressOf, setup.clusterId());
-    this.activation = new ControllerActivation(setup.member().self()); this.cluster = new ClusterCheck(setup.clusterId()); this.lateVoters = new LateVoters(setup.member());
+    this.activation = new ControllerActivation(setup.member().self());
+    this.cluster = new ClusterCheck(setup.clusterId());
+    this.lateVoters = new LateVoters(setup.member());
     this.log =
         new LogAccess(
             context,
@@ -225,7 +224,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     };
   }
 
-private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk ask) {
+  private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk ask) {
     long token =
         pendingRequests.<ControllerResponse>remember(
             response ->
@@ -233,14 +232,17 @@ private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk as
                     .tell(
                         new ControllerAnswered(
                             ask.requestId(), response, System.currentTimeMillis())));
-    var view = new QuorumRequests.View(quorum.isLeader(), activation.isActive(), metadata.image(), quorum.voters());
+    var view =
+        new QuorumRequests.View(
+            quorum.isLeader(), activation.isActive(), metadata.image(), quorum.voters());
     QuorumRequests.Route route = QuorumRequests.route(ask.request(), view);
     if (route instanceof QuorumRequests.ToController) {
       control(new ControllerInput.Requested(token, ask.request()));
     } else if (route instanceof QuorumRequests.ChangeVoters voters) {
       run(new QuorumInput.VoterChangeRequested(token, voters.change()));
     } else if (route instanceof QuorumRequests.Describe) {
-      pendingRequests.answer(token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
+      pendingRequests.answer(
+          token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
     } else if (route instanceof QuorumRequests.Refuse refusal) {
       pendingRequests.answer(token, refusal.response());
     } else {
@@ -249,7 +251,7 @@ private Behavior<ReplicaMessage> onControllerAsk(ReplicaMessage.ControllerAsk as
     return this;
   }
 
-private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
+  private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
     lateVoters
         .next(metadata.image(), quorum.voters())
         .ifPresent(
@@ -271,8 +273,10 @@ private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
       return run(new QuorumInput.LogPersisted(persisted.state()));
     }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
-    return run(new QuorumInput.LogRecovered(recovered.state()));
-  } throw new IllegalArgumentException("unexpected notice " + wrapped.notice());}
+      return run(new QuorumInput.LogRecovered(recovered.state()));
+    }
+    throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
+  }
 
   private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
     reads.wasRead(read);
@@ -340,13 +344,13 @@ private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       deactivate();
     } else if (effect instanceof QuorumEffect.LeaderKnown known) {
-      if (activation.mayAnnounce(known.leaderId())) { notifyBroker(known.leaderId()); }
+      if (activation.mayAnnounce(known.leaderId())) {
+        notifyBroker(known.leaderId());
+      }
     } else if (effect instanceof QuorumEffect.VotersAppended appended) {
       control(new ControllerInput.ControlRecordAppended(appended.offset()));
     } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
-      pendingRequests.answer(
-          answer.token(),
-          QuorumRequests.responseOf(answer));
+      pendingRequests.answer(answer.token(), QuorumRequests.responseOf(answer));
     } else if (effect instanceof QuorumEffect.Message message) {
       transport.deliver(message);
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
@@ -417,7 +421,9 @@ private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
     if (lateVoters.areExpected()) {
       timers.startTimerWithFixedDelay(new AddLateVoter(), LATE_VOTER_TICK);
     }
-    getContext().getLog().info("broker {} is the active controller in epoch {}", self, activated.epoch());
+    getContext()
+        .getLog()
+        .info("broker {} is the active controller in epoch {}", self, activated.epoch());
     control(activated);
     notifyBroker(self);
   }
@@ -430,7 +436,7 @@ private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
     }
   }
 
-private void imageChanged(MetadataImage newer) {
+  private void imageChanged(MetadataImage newer) {
     setup.broker().tell(new VotersKnown(quorum.voters()));
     setup.broker().tell(new ImageChanged(newer));
   }
@@ -464,9 +470,9 @@ private void imageChanged(MetadataImage newer) {
     return this;
   }
 
-  
   private void append(List<MetadataRecord> records) {
-    OptionalInt epoch = activation.epoch(); if (epoch.isPresent()) {
+    OptionalInt epoch = activation.epoch();
+    if (epoch.isPresent()) {
       ByteBuffer batch = MetadataFeed.batchOf(records, System.currentTimeMillis());
       run(new QuorumInput.AppendRequested(epoch.getAsInt(), batch));
     }

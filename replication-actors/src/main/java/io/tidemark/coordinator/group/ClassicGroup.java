@@ -29,8 +29,6 @@ import java.util.function.Consumer;
  * <p>Invariant: a generation is in the log before a member hears of it, and has one assignment.
  */
 final class ClassicGroup {
-  static final Failed REJOIN =
-      new Failed(ErrorCode.REBALANCE_IN_PROGRESS, "the group is rebalancing; join again");
   private static final Failed UNKNOWN =
       new Failed(
           ErrorCode.UNKNOWN_MEMBER_ID, "the group has removed this member; join as a new one");
@@ -38,7 +36,8 @@ final class ClassicGroup {
       new Failed(
           ErrorCode.FENCED_INSTANCE_ID, "another process has joined with this group.instance.id");
 
-  private final Group group;
+  private final String groupId;
+  private final Generation current;
   private final Runnable changed;
 
   /** The first one is the leader. */
@@ -54,8 +53,9 @@ final class ClassicGroup {
   /**
    * @param changed writes the group's record; later answers wait for it
    */
-  ClassicGroup(Group group, Runnable changed) {
-    this.group = group;
+  ClassicGroup(String groupId, Generation current, Runnable changed) {
+    this.groupId = groupId;
+    this.current = current;
     this.changed = changed;
   }
 
@@ -110,11 +110,11 @@ final class ClassicGroup {
     if (stranger != null) {
       return stranger;
     }
-    if (generation != group.generation) {
+    if (generation != current.number()) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
           "group '%s' has generation %d, not %d; join again"
-              .formatted(group.id, group.generation, generation));
+              .formatted(groupId, current.number(), generation));
     }
     return null;
   }
@@ -126,7 +126,7 @@ final class ClassicGroup {
       return refusal;
     }
     find(memberId).recordHeartbeat(now);
-    return state == GroupState.PREPARING_REBALANCE ? REJOIN : null;
+    return state == GroupState.PREPARING_REBALANCE ? ClassicMember.REJOIN : null;
   }
 
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
@@ -170,7 +170,7 @@ final class ClassicGroup {
   private void prepareRebalance(long now) {
     if (state != GroupState.PREPARING_REBALANCE) {
       enter(GroupState.PREPARING_REBALANCE, now);
-      members.forEach(it -> it.answer(REJOIN, now));
+      members.forEach(it -> it.answer(ClassicMember.REJOIN, now));
     }
   }
 
@@ -186,7 +186,7 @@ final class ClassicGroup {
     if (!members.stream().allMatch(ClassicMember::isWaiting)) {
       return;
     }
-    group.generation++;
+    current.advance();
     protocol = ClassicProtocols.vote(members.stream().map(it -> it.membership).toList());
     enter(members.isEmpty() ? GroupState.EMPTY : GroupState.COMPLETING_REBALANCE, now);
     members.forEach(it -> it.answer(joined(it), now));
@@ -200,7 +200,7 @@ final class ClassicGroup {
     }
     return new Joined(
         ErrorCode.NONE,
-        group.generation,
+        current.number(),
         protocol,
         members.get(0).id(),
         all,
@@ -257,8 +257,8 @@ final class ClassicGroup {
   ClassicGroupChanged record(int epoch) {
     return new ClassicGroupChanged(
         epoch,
-        group.id,
-        group.generation,
+        groupId,
+        current.number(),
         protocolType,
         protocol,
         state == GroupState.STABLE,

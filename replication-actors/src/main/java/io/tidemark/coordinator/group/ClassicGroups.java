@@ -35,12 +35,12 @@ final class ClassicGroups {
   private ClassicGroup of(Group group) {
     return group.classic != null
         ? group.classic
-        : new ClassicGroup(group, () -> groups.changed(group));
+        : new ClassicGroup(group.id, group.generation, () -> groups.changed(group));
   }
 
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
     Group group = groups.find(request.groupId());
-    Failed refusal = ClassicProtocols.refuse(request, group, settings);
+    Failed refusal = ClassicAdmission.refuse(request, group, settings);
     if (refusal == null && request.isNew()) {
       refusal = groups.keep(group);
     }
@@ -56,7 +56,7 @@ final class ClassicGroups {
   }
 
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
-    Failed refusal = ClassicProtocols.refuse(request, settings);
+    Failed refusal = ClassicAdmission.refuse(request, settings);
     if (refusal == null) {
       of(groups.find(request.groupId())).sync(request, answer, now);
     } else {

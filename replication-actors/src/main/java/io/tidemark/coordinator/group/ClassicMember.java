@@ -1,12 +1,16 @@
 package io.tidemark.coordinator.group;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.Failed;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** A member of a {@link ClassicGroup}, with the request that it waits for. */
+/** A member of a {@code ClassicGroup}, with the request that it waits for. */
 final class ClassicMember {
+  static final Failed REJOIN =
+      new Failed(ErrorCode.REBALANCE_IN_PROGRESS, "the group is rebalancing; join again");
   static final ByteBuffer NO_ASSIGNMENT = ByteBuffer.allocate(0);
   static final long NANOS_PER_MS = 1_000_000;
 
@@ -41,7 +45,7 @@ final class ClassicMember {
   }
 
   void await(Consumer<GroupResponse> answer, long now) {
-    answer(ClassicGroup.REJOIN, now);
+    answer(REJOIN, now);
     waiting = answer;
   }
 

@@ -23,7 +23,7 @@ final class CommitFencing {
     if (group.classic != null) {
       Failed outdated = group.classic.refuseOutdated(commit.memberId(), commit.generation());
       boolean lacksAssignment = !inTransaction && group.state() == GroupState.COMPLETING_REBALANCE;
-      return outdated == null && lacksAssignment ? ClassicGroup.REJOIN : outdated;
+      return outdated == null && lacksAssignment ? ClassicMember.REJOIN : outdated;
     }
     Group.Member member = group.members.get(commit.memberId());
     if (member == null || (inTransaction && commit.version() <= member.joined)) {
@@ -37,11 +37,11 @@ final class CommitFencing {
 
   private static Failed refuseOutdated(
       Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
-    if (commit.generation() != group.generation) {
+    if (commit.generation() != group.generation.number()) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
           "group '%s' has generation %d, but the commit of member '%s' has %d; nothing was committed"
-              .formatted(group.id, group.generation, member.id, commit.generation()));
+              .formatted(group.id, group.generation.number(), member.id, commit.generation()));
     }
     if (commit.version() <= versionsFrom) {
       return new Failed(

@@ -64,7 +64,7 @@ final class Group {
   }
 
   final String id;
-  int generation;
+  final Generation generation = new Generation();
 
   /**
    * See {@link GroupRecord.GroupIdle}; −1 while the group has members, or before the first check.
@@ -99,7 +99,7 @@ final class Group {
 
   /** Restores the group from its record. */
   void restore(GroupRecord.GroupChanged record) {
-    generation = record.generation();
+    generation.restore(record.generation());
     classic = null;
     members.clear();
     holders.clear();
@@ -124,7 +124,11 @@ final class Group {
               member.sessionTimeoutMs,
               List.copyOf(member.held)));
     }
-    return new GroupRecord.GroupChanged(epoch, id, generation, all);
+    return new GroupRecord.GroupChanged(epoch, id, generation.number(), all);
+  }
+
+  GroupRecord pendingRecord(int epoch) {
+    return pending.record(epoch, id, offsets);
   }
 
   boolean hasMembers() {
@@ -145,7 +149,7 @@ final class Group {
     if (classic != null) {
       return classic.protocolType();
     }
-    return generation == 0 ? "" : "consumer";
+    return generation.number() == 0 ? "" : "consumer";
   }
 
   boolean subscribesTo(PartitionId partition) {

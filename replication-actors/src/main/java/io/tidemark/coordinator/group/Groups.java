@@ -119,10 +119,12 @@ final class Groups {
           : group.classic.leave(leave.memberId(), now);
     }
     if (request instanceof FetchOffsets fetch) {
-    List<CommittedOffset> offsets = new ArrayList<>();
-    groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
-    return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
-  } throw new IllegalArgumentException("unknown request " + request);}
+      List<CommittedOffset> offsets = new ArrayList<>();
+      groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
+      return new OffsetsFetched(ErrorCode.NONE, offsets, List.copyOf(group.pending.partitions()));
+    }
+    throw new IllegalArgumentException("unknown request " + request);
+  }
 
   private GroupResponse heartbeat(Group group, Heartbeat heartbeat, long now) {
     String fault = GroupRequests.faultOf(heartbeat);
@@ -152,7 +154,7 @@ final class Groups {
       return CommitFencing.unknown(group.id, member.id);
     }
     member.recordHeartbeat(now);
-    if (!joins && heartbeat.generation() != group.generation) {
+    if (!joins && heartbeat.generation() != group.generation.number()) {
       return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat.version());
     }
     if (!member.topics.equals(subscribedTopics(heartbeat))) {
@@ -179,7 +181,7 @@ final class Groups {
       ErrorCode error, Group group, Group.Member member, long knownVersion) {
     return new Assigned(
         error,
-        group.generation,
+        group.generation.number(),
         member.version,
         knownVersion == member.version ? null : group.assignment(member),
         member.isSettled());
@@ -187,7 +189,7 @@ final class Groups {
 
   private Failed refuseToTake(Group group, Heartbeat heartbeat) {
     if (group.classic != null && group.hasMembers()) {
-      return ClassicProtocols.inconsistent(group);
+      return ClassicAdmission.inconsistent(group);
     }
     if (group.members.size() >= settings.maxMembers()) {
       return full("group '%s' already has %d members".formatted(group.id, group.members.size()));
@@ -319,7 +321,7 @@ final class Groups {
    */
   void pendingChanged(Group group, List<CommittedOffset> committed) {
     put(group, committed);
-    log.accept(() -> group.pending.record(epoch, group));
+    log.accept(() -> group.pendingRecord(epoch));
     settle(group);
   }
 
@@ -415,7 +417,7 @@ final class Groups {
   }
 
   private void newGeneration(Group group) {
-    group.generation++;
+    group.generation.advance();
     changed(group);
     plan(group);
   }
@@ -459,10 +461,10 @@ final class Groups {
       all.add(new OffsetsCommitted(epoch, groupId, List.copyOf(group.offsets.values())));
     }
     if (!group.pending.isEmpty()) {
-      all.add(group.pending.record(epoch, group));
+      all.add(group.pendingRecord(epoch));
     }
     // A crash may cut this list. No member may then hold a partition without its offsets.
-    if (group.generation > 0) {
+    if (group.generation.number() > 0) {
       all.add(group.record(epoch));
     }
     if (group.idleSinceMs >= 0) {

@@ -89,11 +89,11 @@ final class PendingOffsets {
         pending.offsets().stream().filter(it -> !gone.contains(it.partition())).toList());
   }
 
-  GroupRecord record(int epoch, Group group) {
+  GroupRecord record(int epoch, String groupId, Map<PartitionId, CommittedOffset> offsets) {
     List<CommittedOffset> committed =
-        unwritten.keySet().stream().map(group.offsets::get).filter(Objects::nonNull).toList();
+        unwritten.keySet().stream().map(offsets::get).filter(Objects::nonNull).toList();
     unwritten.clear();
     return new GroupRecord.OffsetsPending(
-        epoch, group.id, List.copyOf(byProducer.values()), committed);
+        epoch, groupId, List.copyOf(byProducer.values()), committed);
   }
 }

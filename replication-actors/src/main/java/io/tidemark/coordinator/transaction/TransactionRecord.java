@@ -33,7 +33,7 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
   /** Changes nothing. Its commit shows that the coordinator of this epoch still leads. */
   record Confirmed(int epoch) implements TransactionRecord {}
 
-  /** The whole state of an id; {@link TransactionMetadata} explains the fields. */
+  /** The whole state of an id; {@code TransactionMetadata} explains the fields. */
   record Changed(
       int epoch,
       String id,

@@ -5,7 +5,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.log.BatchReader;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
-import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.ReplicaMessage;
@@ -100,17 +99,6 @@ public final class FetchResponder {
     }
   }
 
-  /**
-   * Ends the answer at the first gap. While the disk was read, records may have been deleted at the
-   * offset or within the range.
-   */
-  static FetchResponse found(ReplicaEffect.ReadAndAnswer read, ByteBuffer records) {
-    ByteBuffer whole = RecordBatches.upToGap(records, read.from());
-    return records.hasRemaining() && !whole.hasRemaining()
-        ? failed(read, ErrorCode.OFFSET_OUT_OF_RANGE)
-        : read.answerWith(whole);
-  }
-
   private FetchResponse lost(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
     long now = System.nanoTime();
     if (now - loggedAt >= QUIET_NANOS) {
@@ -122,12 +110,7 @@ public final class FetchResponder {
           read.from(),
           failure);
     }
-    return failed(read, ErrorCode.KAFKA_STORAGE_ERROR);
-  }
-
-  private static FetchResponse failed(ReplicaEffect.ReadAndAnswer read, ErrorCode error) {
-    FetchResponse.CurrentLeader leader = read.head().currentLeader();
-    return FetchResponse.failed(error, leader.leaderId(), leader.leaderEpoch());
+    return read.failed(ErrorCode.KAFKA_STORAGE_ERROR);
   }
 
   private static ListOffsetsResponse listed(

@@ -18,6 +18,26 @@ import java.util.function.Consumer;
  * process find it here without sending a message. Thread-safe.
  */
 public final class LocalReplicas {
+  /**
+   * A request from this process that has already passed the {@link RequestGate}.
+   *
+   * @param internal whether it comes from a coordinator on this broker. Only such requests can
+   *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
+   *     it
+   * @param answer receives the answer on the replica's thread; receives nothing when the replica
+   *     stops
+   */
+  public record Request(
+      ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> answer)
+      implements ReplicaMessage.Local {
+
+    @SuppressWarnings("unchecked")
+    static <A extends ReplicaResponse> Request of(
+        ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
+      return new Request(request, internal, response -> answer.accept((A) response));
+    }
+  }
+
   private static final String STOPPED =
       "the replica has stopped; it is unknown whether the record was written";
 
@@ -99,7 +119,7 @@ public final class LocalReplicas {
     found
         .ref()
         .tell(
-            PartitionReplica.Request.of(
+            Request.of(
                 request,
                 internal,
                 response -> {

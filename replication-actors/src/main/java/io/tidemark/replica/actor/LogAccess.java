@@ -120,8 +120,8 @@ public final class LogAccess {
           List<FileRegion> regions =
               reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
           return regions.isEmpty()
-              ? FetchResponder.found(
-                  read, reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
+              ? read.answerUpToGap(
+                  reader.read(read.log(), read.from(), read.limit(), read.maxBytes()))
               : read.head().withRegions(regions);
         });
   }

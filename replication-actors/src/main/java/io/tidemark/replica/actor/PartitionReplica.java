@@ -62,26 +62,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   public record Remove() implements ReplicaMessage.Local {}
 
   /**
-   * A request from this process that has already passed the {@link RequestGate}.
-   *
-   * @param internal whether it comes from a coordinator on this broker. Only such requests can
-   *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
-   *     it
-   * @param answer receives the answer on the replica's thread; receives nothing when the replica
-   *     stops
-   */
-  public record Request(
-      ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> answer)
-      implements ReplicaMessage.Local {
-
-    @SuppressWarnings("unchecked")
-    static <A extends ReplicaResponse> Request of(
-        ReplicaRequest<A> request, boolean internal, Consumer<A> answer) {
-      return new Request(request, internal, response -> answer.accept((A) response));
-    }
-  }
-
-  /**
    * Runs {@code ready} when there are readable records after this offset, or when the replica's
    * role has changed. Does not run it when the replica stops first.
    */
@@ -93,7 +73,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
 
-  private record WrappedControllerResponse(BrokerMessage.ControllerAnswered answer)
+  private record WrappedControllerResponse(ReplicaMessage.ControllerAnswered answer)
       implements ReplicaMessage.Local {}
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
@@ -139,7 +119,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
   private final DelayedWakeUps wakeUps;
-  private final ActorRef<BrokerMessage.ControllerAnswered> controllerAnswers;
+  private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAnswers;
   private long unansweredFetch = -1;
   private int unansweredLeader;
   private boolean removed;
@@ -162,7 +142,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.controllerAnswers =
         context.messageAdapter(
-            BrokerMessage.ControllerAnswered.class, WrappedControllerResponse::new);
+            ReplicaMessage.ControllerAnswered.class, WrappedControllerResponse::new);
     this.log =
         new LogAccess(
             context,
@@ -194,7 +174,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(ReplicaMessage.Ask.class, this::onAsk)
         .onMessage(ReplicaMessage.Reply.class, this::onReply)
         .onMessage(WrappedLogNotice.class, this::onLogNotice)
-        .onMessage(Request.class, it -> ask(it.request(), it.internal(), it.answer()))
+        .onMessage(LocalReplicas.Request.class, it -> ask(it.request(), it.internal(), it.answer()))
         .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
         .onMessage(FetchResponder.Sent.class, this::onSent)
         .onMessage(TimePassed.class, this::onTimePassed)
@@ -342,9 +322,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       return Behaviors.stopped();
     }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
-    node.broker().tell(new ReplicaRecovered(partition));
-    return run(new ReplicaInput.LogRecovered(recovered.state()));
-  } throw new IllegalArgumentException("unexpected notice " + wrapped.notice());}
+      node.broker().tell(new ReplicaRecovered(partition));
+      return run(new ReplicaInput.LogRecovered(recovered.state()));
+    }
+    throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
+  }
 
   private Behavior<ReplicaMessage> onReadCompleted(FetchResponder.ReadCompleted read) {
     if (LogDamage.isIn(read.failure())) {

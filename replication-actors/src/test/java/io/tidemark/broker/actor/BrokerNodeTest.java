@@ -1,5 +1,6 @@
 package io.tidemark.broker.actor;
 
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -111,7 +112,7 @@ class BrokerNodeTest {
     ControllerAsk ask = asked(RegisterBroker.class);
     ask.replyTo()
         .tell(
-            new BrokerMessage.ControllerAnswered(
+            new ReplicaMessage.ControllerAnswered(
                 ask.requestId(), new ControllerResponse.BrokerRegistered(ErrorCode.NONE, 5)));
     asked(ControllerRequest.Heartbeat.class);
   }
@@ -136,7 +137,7 @@ class BrokerNodeTest {
 
   @Test
   void a_proposal_is_sent_once_since_its_leader_repeats_it_and_other_requests_are_repeated() {
-    TestProbe<BrokerMessage.ControllerAnswered> requester = kit.createTestProbe();
+    TestProbe<ReplicaMessage.ControllerAnswered> requester = kit.createTestProbe();
     AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
     broker.tell(new BrokerMessage.AskController(1, proposal, requester.getRef()));
     broker.tell(

@@ -1,0 +1,80 @@
+package io.tidemark.coordinator.group;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ClassicMembership;
+import io.tidemark.protocol.GroupRequest.JoinGroup;
+import io.tidemark.protocol.GroupRequest.SyncGroup;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.GroupResponse.Failed;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Decides who may join a {@link ClassicGroup}. */
+final class ClassicAdmission {
+  private static final int MAX_PROTOCOLS = 32;
+  private static final int MAX_NAME_LENGTH = 249;
+
+  private ClassicAdmission() {}
+
+  /** Null when the member fits to the others. */
+  static Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
+    ClassicMembership joining = request.member();
+    String fault = faultOf(request);
+    if (fault != null) {
+      return new Failed(ErrorCode.INVALID_REQUEST, fault);
+    }
+    List<ClassicMembership> all =
+        new ArrayList<>(group.classic == null ? List.of() : group.classic.othersThan(joining.id()));
+    all.add(joining);
+    boolean isSameType =
+        !group.hasMembers()
+            || (group.classic != null
+                && group.classic.protocolType().equals(request.protocolType()));
+    if (!isSameType || ClassicProtocols.preferredProtocol(joining, all).isEmpty()) {
+      return inconsistent(group);
+    }
+    if (all.size() > settings.maxMembers()) {
+      return new Failed(
+          ErrorCode.GROUP_MAX_SIZE_REACHED,
+          "group '%s' already has %d members".formatted(group.id, settings.maxMembers()));
+    }
+    return refuseSize(
+        "members", all.stream().mapToLong(ClassicMembership::estimatedBytes).sum(), settings);
+  }
+
+  private static String faultOf(JoinGroup request) {
+    List<ClassicMembership.Protocol> protocols = request.member().protocols();
+    if (request.protocolType().length() > MAX_NAME_LENGTH
+        || protocols.size() > MAX_PROTOCOLS
+        || protocols.stream().anyMatch(it -> it.name().length() > MAX_NAME_LENGTH)) {
+      return "a member can have %d protocols, with names of %d characters"
+          .formatted(MAX_PROTOCOLS, MAX_NAME_LENGTH);
+    }
+    return GroupRequests.faultOfSession(request.member().sessionTimeoutMs());
+  }
+
+  /** Null when the assignments fit into the group's record. */
+  static Failed refuse(SyncGroup request, GroupSettings settings) {
+    return refuseSize(
+        "assignments",
+        request.assignments().values().stream().mapToLong(ByteBuffer::remaining).sum(),
+        settings);
+  }
+
+  private static Failed refuseSize(String what, long bytes, GroupSettings settings) {
+    return bytes <= settings.maxMembershipBytes()
+        ? null
+        : new Failed(
+            ErrorCode.GROUP_MAX_SIZE_REACHED,
+            "the group's %s would need %d bytes of %d"
+                .formatted(what, bytes, settings.maxMembershipBytes()));
+  }
+
+  static Failed inconsistent(Group group) {
+    return new Failed(
+        ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+        "the members of group '%s' assign their work in another way; use another group id"
+            .formatted(group.id));
+  }
+}
