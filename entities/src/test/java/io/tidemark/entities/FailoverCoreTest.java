@@ -55,7 +55,9 @@ class FailoverCoreTest {
         fenced,
         false,
         fenced,
-        expired);
+        expired,
+        "",
+        0);
   }
 
   private void change(long now, Broker... changed) {

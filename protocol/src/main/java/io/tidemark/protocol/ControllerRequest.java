@@ -88,33 +88,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       @OptionalField int clientPort)
       implements ControllerRequest {
 
-    /** A broker without ports for clients. */
-    public RegisterBroker(
-        int brokerId,
-        UUID incarnation,
-        UUID directoryId,
-        UUID clusterId,
-        String address,
-        int livenessPort,
-        String rack,
-        int maxMessageBytes,
-        boolean clean,
-        List<PartitionId> lost) {
-      this(
-          brokerId,
-          incarnation,
-          directoryId,
-          clusterId,
-          address,
-          livenessPort,
-          rack,
-          maxMessageBytes,
-          clean,
-          lost,
-          "",
-          0);
-    }
-
     @Override
     public Access access() {
       return Access.CLUSTER_ACTION;

@@ -25,20 +25,7 @@ public sealed interface MetadataRecord {
       int maxMessageBytes,
       @OptionalField String kafkaAddress,
       @OptionalField int clientPort)
-      implements MetadataRecord {
-
-    /** A broker without ports for clients. */
-    public BrokerRegistered(
-        int brokerId,
-        UUID incarnation,
-        UUID directoryId,
-        String address,
-        int livenessPort,
-        String rack,
-        int maxMessageBytes) {
-      this(brokerId, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, "", 0);
-    }
-  }
+      implements MetadataRecord {}
 
   /**
    * @param expired whether the broker's session timed out; otherwise its process was reported dead,

@@ -37,37 +37,6 @@ public record Broker(
     String kafkaAddress,
     int clientPort) {
 
-  /** A broker without ports for clients. */
-  public Broker(
-      int id,
-      long epoch,
-      UUID incarnation,
-      UUID directoryId,
-      String address,
-      int livenessPort,
-      String rack,
-      int maxMessageBytes,
-      boolean fenced,
-      boolean shuttingDown,
-      boolean interrupted,
-      boolean expired) {
-    this(
-        id,
-        epoch,
-        incarnation,
-        directoryId,
-        address,
-        livenessPort,
-        rack,
-        maxMessageBytes,
-        fenced,
-        shuttingDown,
-        interrupted,
-        expired,
-        "",
-        0);
-  }
-
   /** The host of its address, and of its other ports. */
   public String host() {
     return address.substring(0, address.lastIndexOf(':'));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
@@ -30,7 +31,7 @@ class BrokerCoreTest {
   private static final PartitionId GOOD = new PartitionId(TOPIC, 1);
 
   private final RegisterBroker registration =
-      new RegisterBroker(
+      BrokerFixtures.registration(
           SELF, new UUID(1, 1), new UUID(2, 2), null, "host:1", 0, "", 1 << 20, true, List.of());
   private final BrokerCore core =
       new BrokerCore(
@@ -44,7 +45,7 @@ class BrokerCoreTest {
     give(new BrokerInput.ControllerMoved(1, true));
     BrokerEffect.AskController ask = (BrokerEffect.AskController) effects.get(0);
     apply(
-        new MetadataRecord.BrokerRegistered(
+        BrokerFixtures.registered(
             SELF, registration.incarnation(), new UUID(2, 2), "host:1", 0, "", 1 << 20),
         new MetadataRecord.BrokerUnfenced(SELF, 0),
         new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()),
@@ -184,8 +185,7 @@ class BrokerCoreTest {
   void damage_that_is_found_again_and_again_is_repaired_and_logged_once() {
     List<Integer> both = List.of(SELF, 4);
     apply(
-        new MetadataRecord.BrokerRegistered(
-            4, new UUID(4, 4), new UUID(4, 5), "host:4", 0, "", 1 << 20),
+        BrokerFixtures.registered(4, new UUID(4, 4), new UUID(4, 5), "host:4", 0, "", 1 << 20),
         new MetadataRecord.BrokerUnfenced(4, image.nextOffset()),
         new MetadataRecord.PartitionChanged(
             BAD, new PartitionState(both, both, List.of(), SELF, 2, 2, false)));

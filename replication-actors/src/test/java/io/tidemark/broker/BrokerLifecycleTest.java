@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.BrokerLifecycle.Ask;
 import io.tidemark.broker.BrokerLifecycle.Phase;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
@@ -22,7 +23,7 @@ class BrokerLifecycleTest {
 
   private long requests;
   private final RegisterBroker registration =
-      new RegisterBroker(
+      BrokerFixtures.registration(
           1, new UUID(1, 1), new UUID(2, 2), null, "127.0.0.1:1", 0, "", 2 << 20, true, List.of());
   private final BrokerLifecycle broker = new BrokerLifecycle(registration, () -> ++requests);
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.BrokerFixtures;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ class EndedSessionsTest {
 
   private void change(UUID incarnation, boolean interrupted, boolean expired, long now) {
     Broker broker =
-        new Broker(
+        BrokerFixtures.broker(
             1,
             9,
             incarnation,

@@ -3,10 +3,10 @@ package io.tidemark.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
-import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
@@ -91,7 +91,7 @@ class ReadinessTest {
   private long starts(int broker) {
     long epoch = image.nextOffset();
     apply(
-        new BrokerRegistered(
+        BrokerFixtures.registered(
             broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker, 0, "", 1 << 20));
     apply(new BrokerUnfenced(broker, epoch));
     return epoch;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
-import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
@@ -36,7 +36,7 @@ class ReplicaViewsTest {
 
   private void register(int broker, int frame) {
     apply(
-        new BrokerRegistered(
+        BrokerFixtures.registered(
             broker,
             new UUID(broker, image.nextOffset()),
             new UUID(broker, 0),

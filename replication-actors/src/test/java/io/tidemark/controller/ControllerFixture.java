@@ -13,6 +13,7 @@ import io.tidemark.controller.ControllerInput.Committed;
 import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest;
@@ -193,7 +194,7 @@ public final class ControllerFixture {
       int directory,
       UUID clusterId,
       List<PartitionId> lost) {
-    return new RegisterBroker(
+    return BrokerFixtures.registration(
         id,
         new UUID(id, incarnation),
         new UUID(directory, 0),

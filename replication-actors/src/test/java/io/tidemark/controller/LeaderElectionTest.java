@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.TopicConfig;
 import java.util.HashMap;
 import java.util.List;
@@ -161,7 +162,7 @@ class LeaderElectionTest {
   }
 
   private static Broker broker(int id, boolean fenced) {
-    return new Broker(
+    return BrokerFixtures.broker(
         id,
         id,
         new UUID(id, 1),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.BrokerFixtures;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -106,7 +107,7 @@ class ReplicaPlacementTest {
     for (String rack : racks) {
       int id = brokers.size();
       brokers.add(
-          new Broker(
+          BrokerFixtures.broker(
               id,
               id,
               new UUID(id, 1),

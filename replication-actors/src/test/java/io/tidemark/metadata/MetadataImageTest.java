@@ -94,7 +94,7 @@ class MetadataImageTest {
   }
 
   private static BrokerRegistered registered(int id, int maxMessageBytes) {
-    return new BrokerRegistered(
+    return BrokerFixtures.registered(
         id, new UUID(id, 1), new UUID(id, 0), "host:1", 0, null, maxMessageBytes);
   }
 

@@ -9,7 +9,6 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.controller.NewPartitions;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
-import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.protocol.MetadataRecord.BrokerSnapshot;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
@@ -38,7 +37,7 @@ class MetadataRecordCodecTest {
   private static final List<MetadataRecord> ONE_OF_EACH =
       List.of(
           new LeaderStarted(3, 7),
-          new BrokerRegistered(1, ID, new UUID(1, 2), "host:25520", 7001, "rack-a", 2 << 20),
+          BrokerFixtures.registered(1, ID, new UUID(1, 2), "host:25520", 7001, "rack-a", 2 << 20),
           new BrokerFenced(1, Long.MAX_VALUE, true),
           new BrokerUnfenced(1, 0),
           new BrokerShuttingDown(2, 1L << 40),

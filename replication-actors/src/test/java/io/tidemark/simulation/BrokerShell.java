@@ -5,10 +5,10 @@ import static io.tidemark.simulation.Simulation.MS;
 import io.tidemark.broker.BrokerCore;
 import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.BrokerInput;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
-import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
@@ -69,7 +69,7 @@ final class BrokerShell {
     this.core =
         sim.rules.broker(
             new BrokerCore.Setup(
-                new RegisterBroker(
+                BrokerFixtures.registration(
                     node.id,
                     sim.chance.uuid(),
                     node.directory(),

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
@@ -270,7 +271,7 @@ final class Faults {
   void impersonating(int broker) {
     int to = sim.node(1 + chance.below(sim.shape.nodes())).id;
     RegisterBroker request =
-        new RegisterBroker(
+        BrokerFixtures.registration(
             broker,
             chance.uuid(),
             chance.uuid(),

@@ -6,6 +6,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
@@ -70,7 +71,7 @@ final class RogueClient {
           case 3 -> new CreateTopic(id, exists ? known : "", 1, 1, Map.of());
           case 4 -> new Heartbeat(UNKNOWN_BROKER, 1, 1, false);
           case 5 ->
-              new RegisterBroker(
+              BrokerFixtures.registration(
                   broker,
                   id,
                   id,

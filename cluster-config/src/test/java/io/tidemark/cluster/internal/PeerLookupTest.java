@@ -61,7 +61,8 @@ class PeerLookupTest {
     MetadataImage image =
         MetadataImage.EMPTY.apply(
             0,
-            new BrokerRegistered(7, UUID.randomUUID(), UUID.randomUUID(), address, 0, "", 1 << 20));
+            new BrokerRegistered(
+                7, UUID.randomUUID(), UUID.randomUUID(), address, 0, "", 1 << 20, "", 0));
     PeerLookup lookup = new PeerLookup(new BrokerActors(own.system()), () -> image);
 
     lookup.locate(partition, 8, answers.getRef());

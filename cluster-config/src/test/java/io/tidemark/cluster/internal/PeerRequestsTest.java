@@ -25,7 +25,7 @@ class PeerRequestsTest {
           partition -> replica,
           () ->
               MetadataImage.EMPTY.apply(
-                  0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1)));
+                  0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0)));
 
   @Test
   void a_request_reaches_only_the_replica_of_its_partition() {

@@ -1,6 +1,5 @@
 package io.tidemark.broker.actor;
 
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -13,6 +12,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
@@ -81,7 +81,7 @@ class BrokerNodeTest {
     kit = ActorTestKit.create("broker", ConfigFactory.load());
     controller = kit.createTestProbe();
     RegisterBroker registration =
-        new RegisterBroker(
+        BrokerFixtures.registration(
             3,
             INCARNATION,
             new UUID(2, 2),
@@ -199,8 +199,7 @@ class BrokerNodeTest {
   }
 
   private static MetadataRecord registration(UUID incarnation) {
-    return new MetadataRecord.BrokerRegistered(
-        3, incarnation, new UUID(2, 2), "host:1", 0, "", 1 << 20);
+    return BrokerFixtures.registered(3, incarnation, new UUID(2, 2), "host:1", 0, "", 1 << 20);
   }
 
   private TopicDescribed describe(String topic) {

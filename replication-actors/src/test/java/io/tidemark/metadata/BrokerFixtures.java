@@ -1,0 +1,80 @@
+package io.tidemark.metadata;
+
+import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
+import io.tidemark.protocol.PartitionId;
+import java.util.List;
+import java.util.UUID;
+
+/** Brokers without ports for clients. */
+public final class BrokerFixtures {
+  private BrokerFixtures() {}
+
+  public static Broker broker(
+      int id,
+      long epoch,
+      UUID incarnation,
+      UUID directoryId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes,
+      boolean fenced,
+      boolean shuttingDown,
+      boolean interrupted,
+      boolean expired) {
+    return new Broker(
+        id,
+        epoch,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        fenced,
+        shuttingDown,
+        interrupted,
+        expired,
+        "",
+        0);
+  }
+
+  public static RegisterBroker registration(
+      int id,
+      UUID incarnation,
+      UUID directoryId,
+      UUID clusterId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes,
+      boolean clean,
+      List<PartitionId> lost) {
+    return new RegisterBroker(
+        id,
+        incarnation,
+        directoryId,
+        clusterId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        clean,
+        lost,
+        "",
+        0);
+  }
+
+  public static BrokerRegistered registered(
+      int id,
+      UUID incarnation,
+      UUID directoryId,
+      String address,
+      int livenessPort,
+      String rack,
+      int maxMessageBytes) {
+    return new BrokerRegistered(
+        id, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, "", 0);
+  }
+}
