@@ -1,5 +1,6 @@
 package io.tidemark;
 
+import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -19,36 +20,112 @@ import org.junit.jupiter.api.Test;
  * does not know a new kind.
  */
 class DispatchTest {
-  /** Whoever tells so many kinds apart is taken to decide for each of them. */
+  /** A class that checks for this many kinds counts as a dispatch. */
   private static final int MANY = 3;
 
-  /** Those that mean only some kinds, and what becomes of the others. */
-  private static final Map<String, String> SOME =
-      Map.ofEntries(
-          Map.entry("ActiveController ControllerRequest", "the quorum changes its voters"),
-          Map.entry("MetadataImage MetadataRecord", "the others say nothing of the cluster"),
-          Map.entry("PartitionLog LogEvent", "no others free space on the disk"),
-          Map.entry("LogAccess LogEvent", "no others change what the cache holds"),
-          Map.entry("FollowerRole LogEvent", "no others take records away"),
-          Map.entry("ControllerReplica ControllerRequest", "the others do not concern voters"),
-          Map.entry("ControllerReplica QuorumEffect", "QuorumTransport sends the others"),
-          Map.entry("QuorumTransport QuorumEffect", "ControllerReplica does the others"),
-          Map.entry("ControllerReplica ReplicaEffect", "refused: a quorum does not want them"),
-          Map.entry("GroupCoordinator GroupRequest", "Groups gets the others"),
-          Map.entry("Groups GroupRequest", "the last kind is cast, which fails for others"),
-          Map.entry("LeaderRole ReplicaRequest", "refused with INVALID_REQUEST"),
-          Map.entry("PartitionLeaderCore ReplicaRequest", "refused: partitions have no snapshots"),
-          Map.entry("QuorumCore ReplicaResponse", "refused: members do not ask for them"),
-          Map.entry("ReaderCore ReplicaResponse", "refused: readers do not ask for them"),
-          Map.entry("PendingProduces Verdict", "what is not refused is appended"),
-          Map.entry("ClientRequests BrokerMessage", "refused: only nodes send the others"),
-          Map.entry("RequestGate GroupRequest", "the others name no topics"),
-          Map.entry("TransactionActor TransactionEffect", "all results go to the caller"),
-          Map.entry("Transactor Result", "the last kind is cast, which fails for others"),
-          Map.entry("Transactor TransactionEffect", "it gets only results"),
-          Map.entry("TransactionRules TransactionRequest", "refused: the others change nothing"),
-          Map.entry("ClusterJoin Decision", "it waits"),
-          Map.entry("PartitionFeed Start", "it begins as the settings say"));
+  /**
+   * A class that handles only some kinds of a sealed type.
+   *
+   * @param dispatch the class and the sealed type
+   * @param reason what becomes of the other kinds
+   * @param ignored those kinds, separated by spaces, so that a new one fails the test
+   */
+  private record Exemption(String dispatch, String reason, String ignored) {}
+
+  private static final List<Exemption> EXEMPTIONS =
+      List.of(
+          new Exemption(
+              "ActiveController ControllerRequest",
+              "refused: QuorumRequests gives them to the quorum",
+              "AddVoter DescribeQuorum RemoveVoter"),
+          new Exemption(
+              "ClientRequests BrokerMessage",
+              "refused: only nodes send the others",
+              "FindReplica Local"),
+          new Exemption("ClusterJoin Decision", "it waits", "Wait"),
+          new Exemption(
+              "ControllerReplica QuorumEffect",
+              "QuorumTransport sends the others",
+              "SendBegin SendEnd SendHello SendVote"),
+          new Exemption(
+              "ControllerReplica ReplicaEffect",
+              "refused: a quorum does not want them",
+              "CheckRetention FindAndAnswer ForgetPeer Forward ProposeIsr Verify"),
+          new Exemption(
+              "FollowerRole LogEvent",
+              "no others take records away",
+              "BatchesAppended HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
+                  + " SnapshotTaken VoteRecorded VotersRecorded"),
+          new Exemption(
+              "GroupCoordinator GroupRequest",
+              "Groups gets the others",
+              "CommitOffsets FetchOffsets Heartbeat Leave ListGroups"),
+          new Exemption(
+              "Groups GroupRequest",
+              "refused: GroupCoordinator handles the others",
+              "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
+                  + " JoinGroup SyncGroup WriteMarker"),
+          new Exemption(
+              "LeaderRole ReplicaRequest",
+              "refused with INVALID_REQUEST",
+              "CoordinatorRequest DeleteRecordsRequest DescribeProducersRequest"
+                  + " ListOffsetsRequest ProduceRequest WriteMarkerRequest"),
+          new Exemption(
+              "LogAccess LogEvent",
+              "no others change what the cache holds",
+              "HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
+                  + " VoteRecorded VotersRecorded"),
+          new Exemption("PartitionFeed Start", "it begins as the settings say", "Uncommitted"),
+          new Exemption(
+              "PartitionLeaderCore ReplicaRequest",
+              "refused: partitions have no snapshots",
+              "FetchSnapshotRequest"),
+          new Exemption(
+              "PartitionLog LogEvent",
+              "no others free space on the disk",
+              "LeaderEpochStarted LogTruncated VoteRecorded VotersRecorded"),
+          new Exemption(
+              "QuorumCore ReplicaResponse",
+              "refused: members do not ask for them",
+              "Accepted DeleteRecordsResponse DescribeProducersResponse Described Failed"
+                  + " ListOffsetsResponse ProduceResponse"),
+          new Exemption(
+              "QuorumRequests ControllerRequest",
+              "the controller decides the others",
+              "AlterAcls AlterPartition AlterPartitionReassignment AlterTopicConfigs"
+                  + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
+                  + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
+                  + " InitProducerId ListAcls RegisterBroker ReportReplicas"),
+          new Exemption(
+              "QuorumTransport QuorumEffect",
+              "ControllerReplica does the others",
+              "AnswerHello AnswerVote AnswerVoterChange BecameLeader Fatal HighWatermarkMoved"
+                  + " LeaderKnown LostLeadership Replicate SnapshotLoaded TakeSnapshot"
+                  + " VotersAppended"),
+          new Exemption(
+              "ReaderCore ReplicaResponse",
+              "refused: readers do not ask for them",
+              "Accepted DescribeProducersResponse Described Failed FetchSnapshotResponse"
+                  + " OffsetsForLeaderEpochResponse ProduceResponse"),
+          new Exemption(
+              "RequestGate GroupRequest",
+              "the others name no topics",
+              "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets JoinGroup Leave"
+                  + " ListGroups SyncGroup WriteMarker"),
+          new Exemption(
+              "TransactionActor TransactionEffect",
+              "all results go to the caller",
+              "Aborted Begun Committed Unknown"),
+          new Exemption(
+              "TransactionRules TransactionRequest",
+              "refused: the others change nothing",
+              "DescribeTransaction ListTransactions"),
+          new Exemption(
+              "Transactor Result", "the last kind is cast, which fails for others", "Unknown"),
+          new Exemption(
+              "Transactor TransactionEffect",
+              "it gets only results",
+              "AskCoordinator AskGroup AskTopic ForgetReplica Unknown"));
 
   private final JavaClasses classes =
       new ClassFileImporter()
@@ -70,23 +147,37 @@ class DispatchTest {
             .collect(toSet());
     assertTrue(sealed.size() > 20, () -> "found only " + sealed);
 
-    Set<String> incomplete =
+    Set<String> ignored =
         sealed.stream()
             .flatMap(type -> classes.stream().flatMap(origin -> missing(origin, type)))
             .collect(toCollection(TreeSet::new));
+    Set<String> exempt =
+        EXEMPTIONS.stream()
+            .flatMap(
+                it -> Stream.of(it.ignored().split(" ")).map(kind -> it.dispatch() + " " + kind))
+            .collect(toCollection(TreeSet::new));
 
-    assertEquals(new TreeSet<>(SOME.keySet()), incomplete);
+    assertEquals(
+        List.of(),
+        ignored.stream().filter(not(exempt::contains)).toList(),
+        "handle these kinds, or name them in an exemption");
+    assertEquals(
+        List.of(),
+        exempt.stream().filter(not(ignored::contains)).toList(),
+        "remove these exemptions");
   }
 
+  /** The kinds that a dispatch does not name, each as "class, sealed type, kind". */
   private static Stream<String> missing(JavaClass origin, Class<?> sealed) {
-    Set<String> reported =
+    Set<String> checked =
         origin.getInstanceofChecks().stream()
             .map(check -> check.getRawType().getName())
             .collect(toSet());
-    Set<String> kinds = kindsOf(sealed).map(Class::getName).collect(toSet());
-    long known = kinds.stream().filter(reported::contains).count();
-    return known >= MANY && known < kinds.size()
-        ? Stream.of(origin.getSimpleName() + " " + sealed.getSimpleName())
+    Set<Class<?>> kinds = kindsOf(sealed).collect(toSet());
+    List<Class<?>> others = kinds.stream().filter(it -> !checked.contains(it.getName())).toList();
+    String dispatch = origin.getSimpleName() + " " + sealed.getSimpleName();
+    return kinds.size() - others.size() >= MANY
+        ? others.stream().map(kind -> dispatch + " " + kind.getSimpleName())
         : Stream.empty();
   }
 
