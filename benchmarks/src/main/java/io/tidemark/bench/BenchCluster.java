@@ -25,6 +25,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The cluster of one run: three nodes and a client, and nothing of it is left behind. */
 final class BenchCluster {
+  /** One run against a new cluster. */
+  interface Benchmark {
+    Figures run(BenchCluster cluster) throws Exception;
+  }
+
   static final int NODES = 3;
   static final List<Integer> IDS = List.of(1, 2, 3);
 

@@ -2,6 +2,7 @@ package io.tidemark.bench;
 
 import static io.tidemark.cli.local.BlockingCalls.await;
 
+import io.tidemark.bench.BenchCluster.Benchmark;
 import io.tidemark.client.Producer;
 import java.io.IOException;
 import java.io.InputStream;

@@ -16,10 +16,6 @@ final class Figures {
    */
   record Figure(String label, double value, int decimals) {
 
-    Figure with(double other) {
-      return new Figure(label, other, decimals);
-    }
-
     String text() {
       return Double.isNaN(value) ? "unknown" : ("%,." + decimals + "f").formatted(value);
     }

@@ -50,7 +50,7 @@ final class IdleCommand implements Callable<Integer> {
     bench.progress().report("measuring for " + time.seconds() + " s");
     ResourceUsage before = ResourceUsage.of(bench);
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
-    ResourceUsageDelta used = ResourceUsage.of(bench).since(before);
+    ResourceUsageDelta used = ResourceUsageDelta.between(before, ResourceUsage.of(bench));
     Figures figures = new Figures();
     for (int id : BenchCluster.IDS) {
       double minutes = time.seconds() / MINUTE;

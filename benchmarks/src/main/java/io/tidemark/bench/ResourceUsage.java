@@ -33,20 +33,4 @@ record ResourceUsage(double client, List<Node> nodes, Machine.CpuTime machine) {
   static double cpuOf(ProcessHandle process) {
     return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
   }
-
-  ResourceUsageDelta since(ResourceUsage before) {
-    List<Node> differences = new ArrayList<>();
-    for (int i = 0; i < nodes.size(); i++) {
-      Node now = nodes.get(i);
-      Node then = before.nodes.get(i);
-      differences.add(
-          new Node(
-              now.cpu - then.cpu,
-              now.bytesWritten - then.bytesWritten,
-              now.counts.since(then.counts)));
-    }
-    double own = client - before.client + differences.stream().mapToDouble(Node::cpu).sum();
-    double others = machine.othersPercentSince(before.machine, own);
-    return new ResourceUsageDelta(client - before.client, differences, others);
-  }
 }

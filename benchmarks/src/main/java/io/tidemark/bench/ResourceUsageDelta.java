@@ -1,6 +1,8 @@
 package io.tidemark.bench;
 
 import io.tidemark.bench.NodeCounters.Counts;
+import io.tidemark.bench.ResourceUsage.Node;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -10,16 +12,32 @@ import java.util.List;
  * @param nodes those of the nodes, in the order of their ids
  * @param othersPercent the share of the machine that other processes took; NaN when not known
  */
-record ResourceUsageDelta(double client, List<ResourceUsage.Node> nodes, double othersPercent) {
+record ResourceUsageDelta(double client, List<Node> nodes, double othersPercent) {
+
+  static ResourceUsageDelta between(ResourceUsage before, ResourceUsage after) {
+    List<Node> differences = new ArrayList<>();
+    for (int i = 0; i < after.nodes().size(); i++) {
+      Node now = after.nodes().get(i);
+      Node then = before.nodes().get(i);
+      differences.add(
+          new Node(
+              now.cpu() - then.cpu(),
+              now.bytesWritten() - then.bytesWritten(),
+              now.counts().since(then.counts())));
+    }
+    double client = after.client() - before.client();
+    double own = client + differences.stream().mapToDouble(Node::cpu).sum();
+    double others = after.machine().othersPercentSince(before.machine(), own);
+    return new ResourceUsageDelta(client, differences, others);
+  }
 
   /**
    * @param records acknowledged meanwhile
    */
   void addTo(Figures figures, long records) {
-    double ofNodes = nodes.stream().mapToDouble(ResourceUsage.Node::cpu).sum();
-    Counts counts =
-        nodes.stream().map(ResourceUsage.Node::counts).reduce(Counts.NONE, Counts::plus);
-    long written = nodes.stream().mapToLong(ResourceUsage.Node::bytesWritten).sum();
+    double ofNodes = nodes.stream().mapToDouble(Node::cpu).sum();
+    Counts counts = nodes.stream().map(Node::counts).reduce(Counts.NONE, Counts::plus);
+    long written = nodes.stream().mapToLong(Node::bytesWritten).sum();
     figures.add("clientCpuSeconds", "CPU seconds, client", client, 2);
     for (int i = 0; i < nodes.size(); i++) {
       String name = "node" + BenchCluster.IDS.get(i);

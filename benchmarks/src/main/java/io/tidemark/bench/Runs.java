@@ -1,5 +1,6 @@
 package io.tidemark.bench;
 
+import io.tidemark.bench.BenchCluster.Benchmark;
 import io.tidemark.cli.local.Progress;
 import java.io.IOException;
 import java.nio.file.Files;

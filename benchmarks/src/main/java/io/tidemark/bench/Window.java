@@ -50,7 +50,7 @@ record Window(
       lastAt = now;
     }
     Histogram latencies = tally.takeLatencies();
-    ResourceUsageDelta used = ResourceUsage.of(cluster).since(before);
+    ResourceUsageDelta used = ResourceUsageDelta.between(before, ResourceUsage.of(cluster));
     return new Window(
         (lastAt - start) / 1e9,
         last - first,

@@ -8,7 +8,7 @@ import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.benchmark.Load;
-import io.tidemark.benchmark.micro.MicroBenchmark;
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;

@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import io.tidemark.benchmark.micro.MicroBenchmark;
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Setup;
 

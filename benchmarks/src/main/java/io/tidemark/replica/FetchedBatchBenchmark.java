@@ -1,9 +1,9 @@
 package io.tidemark.replica;
 
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.benchmark.micro.Batches;
-import io.tidemark.benchmark.micro.MicroBenchmark;
 import io.tidemark.log.LogState;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.replication.FollowerLogRules;
 import java.nio.ByteBuffer;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -19,7 +19,7 @@ public class FetchedBatchBenchmark extends MicroBenchmark {
 
   @Setup
   public void stamp() {
-    fetched = RecordBatches.stamp(Batches.produced(valueBytes), 0, 1);
+    fetched = ParsedBatches.stampBuffer(Batches.produced(valueBytes), 0, 1);
     if (check() != fetched.remaining()) {
       throw new IllegalStateException("the batch is refused");
     }

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.VoterException;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.log.VotersRecord;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.replica.actor.PartitionReplica;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -79,7 +79,8 @@ class VoterClusterTest {
               state.voters().stream().filter(voter -> voter.id() != controller).toList();
           assertEquals(1, others.size());
           ByteBuffer record =
-              RecordBatches.stamp(VotersRecord.batch(others), state.endOffset(), state.lastEpoch());
+              ParsedBatches.stampBuffer(
+                  VotersRecord.batch(others), state.endOffset(), state.lastEpoch());
           return new BatchesAppended(record, state.highWatermark());
         });
   }

@@ -174,7 +174,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   }
 
   private void timePassed() {
-    List<FailoverCore.Member> others = others();
+    List<OtherMember> others = others();
     fallback.suspected(
         cluster.selfMember().status() != MemberStatus.up()
             || !cluster.readView().reachability().isReachable(cluster.selfUniqueAddress()));
@@ -209,14 +209,14 @@ final class FailoverActor extends AbstractActorWithTimers {
     }
   }
 
-  private List<FailoverCore.Member> others() {
+  private List<OtherMember> others() {
     CurrentClusterState state = cluster.state();
     Set<Member> unreachable = state.getUnreachable();
-    List<FailoverCore.Member> others = new ArrayList<>();
+    List<OtherMember> others = new ArrayList<>();
     for (Member member : state.getMembers()) {
       if (!member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
         others.add(
-            new FailoverCore.Member(
+            new OtherMember(
                 hostPort(member.address()),
                 member.uniqueAddress().longUid(),
                 !unreachable.contains(member) && member.status() != MemberStatus.down(),
@@ -268,7 +268,7 @@ final class FailoverActor extends AbstractActorWithTimers {
    * Akka removes a member only when it is unreachable, too, and would find that out much later. A
    * member that lives is told of the quarantine as soon as it sends anything, and ends.
    */
-  private void down(FailoverCore.Member fenced) {
+  private void down(OtherMember fenced) {
     ExtendedActorSystem system = (ExtendedActorSystem) getContext().getSystem();
     for (Member member : cluster.state().getMembers()) {
       UniqueAddress unique = member.uniqueAddress();

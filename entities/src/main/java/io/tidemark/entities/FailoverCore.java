@@ -34,16 +34,6 @@ final class FailoverCore {
 
   private static final long PAUSE_NANOS = 1_000_000_000;
 
-  /**
-   * Another member of the Akka cluster.
-   *
-   * @param address {@code host:port}
-   * @param uid of its actor system, the lower half of its broker's incarnation
-   * @param up whether it has finished joining
-   * @param older whether it joined before this node
-   */
-  record Member(String address, long uid, boolean reachable, boolean up, boolean older) {}
-
   private final int brokerId;
   private final long uid;
   private final String address;
@@ -131,9 +121,9 @@ final class FailoverCore {
   }
 
   /** The addresses of the members that may get shards, because the quorum gives them leases. */
-  Set<String> ready(Collection<Member> others) {
+  Set<String> ready(Collection<OtherMember> others) {
     Set<String> ready = new HashSet<>();
-    for (Member member : others) {
+    for (OtherMember member : others) {
       Broker broker = brokers.get(member.uid());
       if (broker != null && !broker.fenced() && !broker.interrupted()) {
         ready.add(member.address());
@@ -154,7 +144,7 @@ final class FailoverCore {
    *
    * @param others the other members of the Akka cluster, as this node knows them
    */
-  List<FailoverEffect> timePassed(Collection<Member> others, long now) {
+  List<FailoverEffect> timePassed(Collection<OtherMember> others, long now) {
     List<FailoverEffect> out = new ArrayList<>();
     if (lease.isOver()) {
       return out;
@@ -169,7 +159,7 @@ final class FailoverCore {
     reportPause(now, out);
     reportFallback(now, out);
     Set<Long> present = new HashSet<>();
-    for (Member member : others) {
+    for (OtherMember member : others) {
       present.add(member.uid());
       if (fallback.removes(member)) {
         downWithoutQuorum(member, out);
@@ -183,7 +173,7 @@ final class FailoverCore {
     return out;
   }
 
-  private boolean isFenced(Member member, long now) {
+  private boolean isFenced(OtherMember member, long now) {
     UUID incarnation = incarnations.get(member.uid());
     return incarnation != null && sessions.isOver(incarnation, now);
   }
@@ -203,7 +193,7 @@ final class FailoverCore {
     reportedFallback = message;
   }
 
-  private void downWithoutQuorum(Member member, List<FailoverEffect> out) {
+  private void downWithoutQuorum(OtherMember member, List<FailoverEffect> out) {
     if (downed.add(member.uid())) {
       String message =
           "Node %d removes %s, which is unreachable. There is no controller quorum, so the majority of members decides";
@@ -212,7 +202,7 @@ final class FailoverCore {
     }
   }
 
-  private void judge(Member member, long now, List<FailoverEffect> out) {
+  private void judge(OtherMember member, long now, List<FailoverEffect> out) {
     if (isFenced(member, now)) {
       Broker broker = brokers.get(member.uid());
       boolean silent = broker != null && broker.expired();
@@ -227,7 +217,7 @@ final class FailoverCore {
     }
   }
 
-  private void down(Member member, String reason, List<FailoverEffect> out) {
+  private void down(OtherMember member, String reason, List<FailoverEffect> out) {
     if (downed.add(member.uid())) {
       String message = "The controller quorum has fenced %s: %s. Its entities move to other nodes";
       Broker broker = brokers.get(member.uid());
@@ -242,7 +232,7 @@ final class FailoverCore {
    * The quorum reaches both, but they do not reach each other: until one goes, no member can come
    * or leave. Each of the two sees the other as unreachable, so one of them goes.
    */
-  private void unreachableForLong(Member member, List<FailoverEffect> out) {
+  private void unreachableForLong(OtherMember member, List<FailoverEffect> out) {
     Broker broker = brokers.get(member.uid());
     if (broker == null || broker.fenced()) {
       down(member, "it is unreachable, and never was in service", out);

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reports fail-overs to the log, and to metrics and dashboards. */
 final class FailoverReports {
-  private static final Logger LOG = LoggerFactory.getLogger(EntityFailover.class);
+  private static final Logger LOG = LoggerFactory.getLogger(FailoverReports.class);
 
   private FailoverReports() {}
 

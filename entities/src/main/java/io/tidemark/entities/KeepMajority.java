@@ -1,6 +1,5 @@
 package io.tidemark.entities;
 
-import io.tidemark.entities.FailoverCore.Member;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -63,7 +62,8 @@ final class KeepMajority {
     suspected = byAnother;
   }
 
-  void timePassed(Collection<Member> others, Predicate<Member> fenced, boolean leased, long now) {
+  void timePassed(
+      Collection<OtherMember> others, Predicate<OtherMember> fenced, boolean leased, long now) {
     Set<Long> before = missing;
     // One node with broken links can mark many as unreachable. A quorum knows better.
     missing = uids(others, fenced.or(it -> !leased && !it.reachable()));
@@ -100,8 +100,8 @@ final class KeepMajority {
     seenAt = now;
   }
 
-  private static Set<Long> uids(Collection<Member> members, Predicate<Member> which) {
-    return members.stream().filter(which).map(Member::uid).collect(Collectors.toSet());
+  private static Set<Long> uids(Collection<OtherMember> members, Predicate<OtherMember> which) {
+    return members.stream().filter(which).map(OtherMember::uid).collect(Collectors.toSet());
   }
 
   /** Until when entities may run without a lease; negative when they may not. */
@@ -122,7 +122,7 @@ final class KeepMajority {
     return overruled && isMajority;
   }
 
-  boolean removes(Member member) {
+  boolean removes(OtherMember member) {
     return runs
         && !blocks()
         && missing.contains(member.uid())
@@ -133,7 +133,7 @@ final class KeepMajority {
    * Returns whether a fenced member may still run without a lease. A new node cannot know, so it
    * leaves this to older ones.
    */
-  boolean protects(Member member) {
+  boolean protects(OtherMember member) {
     boolean isNew = seenAt - firstLeasedAt < stableNanos;
     return blocks()
         || enabled && !dead.contains(member.uid()) && (seenAt < cautiousUntil || isNew && hasOlder);

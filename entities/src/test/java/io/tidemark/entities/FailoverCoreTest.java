@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.entities.FailoverCore.Member;
 import io.tidemark.entities.FailoverEffect.Confirm;
 import io.tidemark.entities.FailoverEffect.Down;
 import io.tidemark.entities.FailoverEffect.EndNode;
@@ -23,9 +22,9 @@ import org.junit.jupiter.api.Test;
 class FailoverCoreTest {
   private static final long MS = 1_000_000;
   private static final long SESSION = 2_000 * MS;
-  private static final Member OTHER = new Member("h:2", 2, true, true, false);
+  private static final OtherMember OTHER = new OtherMember("h:2", 2, true, true, false);
 
-  private static final Member CUT = new Member("h:3", 3, false, true, false);
+  private static final OtherMember CUT = new OtherMember("h:3", 3, false, true, false);
 
   private final KeepMajority fallback = fallback("h:1");
   private final FailoverCore core = new FailoverCore(1, 1, "h:1", SESSION, fallback, 0);
@@ -68,7 +67,7 @@ class FailoverCoreTest {
   }
 
   /** The quorum answers what it is asked. */
-  private void pass(long now, Member... others) {
+  private void pass(long now, OtherMember... others) {
     for (FailoverEffect effect : core.timePassed(List.of(others), now)) {
       if (effect instanceof Confirm confirm) {
         core.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
@@ -77,7 +76,7 @@ class FailoverCoreTest {
     }
   }
 
-  private boolean isDowned(Member member) {
+  private boolean isDowned(OtherMember member) {
     return done.stream().anyMatch(it -> it instanceof Down down && down.member().equals(member));
   }
 
@@ -103,8 +102,8 @@ class FailoverCoreTest {
   @Test
   void only_members_that_can_get_a_lease_are_ready() {
     change(0, broker(2, 2, false, false), broker(3, 3, true, false), broker(4, 4, false, false));
-    Member fenced = new Member("h:3", 3, true, true, false);
-    Member restarted = new Member("h:4", 44, true, true, false);
+    OtherMember fenced = new OtherMember("h:3", 3, true, true, false);
+    OtherMember restarted = new OtherMember("h:4", 44, true, true, false);
 
     assertEquals(Set.of("h:2"), core.ready(List.of(OTHER, fenced, restarted)));
   }
@@ -148,7 +147,7 @@ class FailoverCoreTest {
   void a_restarted_node_is_a_new_member() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     core.processEnded(incarnation(2));
-    Member again = new Member("h:2", 3, true, true, false);
+    OtherMember again = new OtherMember("h:2", 3, true, true, false);
     change(10 * MS, broker(2, 3, false, false));
     pass(20 * MS, OTHER, again);
 
@@ -185,12 +184,12 @@ class FailoverCoreTest {
     Broker two = broker(2, 2, false, false);
     change(0, one, two);
     second.metadataChanged(0, List.of(one, two), 0);
-    Member cut = new Member("h:2", 2, false, true, false);
+    OtherMember cut = new OtherMember("h:2", 2, false, true, false);
     List<FailoverEffect> effects = new ArrayList<>();
     for (long now = 0; now <= FailoverCore.UNREACHABLE_NANOS; now += 100 * MS) {
       pass(now, cut);
       for (FailoverEffect effect :
-          second.timePassed(List.of(new Member("h:1", 1, false, true, false)), now)) {
+          second.timePassed(List.of(new OtherMember("h:1", 1, false, true, false)), now)) {
         effects.add(effect);
         if (effect instanceof Confirm confirm) {
           second.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
@@ -206,7 +205,7 @@ class FailoverCoreTest {
   @Test
   void an_unreachable_member_that_never_was_in_service_does_not_stay_for_ever() {
     change(0, broker(1, 1, false, false));
-    Member stranger = new Member("h:7", 7, false, true, false);
+    OtherMember stranger = new OtherMember("h:7", 7, false, true, false);
     for (long now = 0; now < FailoverCore.UNREACHABLE_NANOS; now += 100 * MS) {
       pass(now, stranger);
     }
@@ -233,7 +232,7 @@ class FailoverCoreTest {
   }
 
   /** From one second to another, the quorum answers nothing. */
-  private void passAlone(int from, int to, Member... others) {
+  private void passAlone(int from, int to, OtherMember... others) {
     for (int second = from; second <= to; second++) {
       done.addAll(core.timePassed(List.of(others), second * 1_000 * MS));
     }
@@ -285,14 +284,14 @@ class FailoverCoreTest {
     pass(60_000 * MS, OTHER, CUT);
     assertTrue(core.leaseEndsAt() < 0);
     assertFalse(isDowned(CUT) || hasEnded());
-    pass(61_000 * MS, new Member("h:2", 22, true, true, false), CUT);
+    pass(61_000 * MS, new OtherMember("h:2", 22, true, true, false), CUT);
     assertTrue(hasEnded());
   }
 
   @Test
   void a_joining_member_makes_no_majority() {
     startThree();
-    passAlone(1, 60, CUT, new Member("h:4", 4, true, false, false));
+    passAlone(1, 60, CUT, new OtherMember("h:4", 4, true, false, false));
     assertTrue(core.leaseEndsAt() < SESSION);
   }
 
@@ -327,14 +326,14 @@ class FailoverCoreTest {
   void a_new_node_lets_an_older_node_down_a_silent_member() {
     startThree();
     change(10 * MS, broker(3, 3, true, true));
-    pass(20 * MS, new Member("h:2", 2, true, true, true), CUT);
+    pass(20 * MS, new OtherMember("h:2", 2, true, true, true), CUT);
     assertFalse(isDowned(CUT));
   }
 
   @Test
   void members_that_the_quorum_reaches_do_not_outnumber_a_node() {
     startThree();
-    pass(20 * MS, new Member("h:2", 2, false, true, false), CUT);
+    pass(20 * MS, new OtherMember("h:2", 2, false, true, false), CUT);
     assertTrue(core.leaseEndsAt() > 0);
   }
 }

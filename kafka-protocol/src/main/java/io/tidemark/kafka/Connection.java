@@ -8,6 +8,9 @@ import io.tidemark.security.Quotas;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /** A client's connection: its requests in the order of their arrival. For the loop's thread. */
 final class Connection implements ClientMemory.Holder {
@@ -16,7 +19,9 @@ final class Connection implements ClientMemory.Holder {
 
   private final String id;
   private final InetAddress client;
-  private final ConnectionLoop loop;
+  private final Consumer<Connection> answered;
+  private final ToLongFunction<Connection> incompleteBytes;
+  private final BiConsumer<Connection, String> fail;
   private final Deque<Exchange> exchanges = new ArrayDeque<>();
   private final long acceptedAt = System.nanoTime();
   private String principal = "";
@@ -27,10 +32,22 @@ final class Connection implements ClientMemory.Holder {
   /** Null until the client has authenticated. */
   private Quota quota;
 
-  Connection(String id, InetAddress client, ConnectionLoop loop) {
+  /**
+   * @param answered is called when one of its requests has an answer
+   * @param incompleteBytes the size of the request that is still arriving
+   * @param fail closes it, with a reason
+   */
+  Connection(
+      String id,
+      InetAddress client,
+      Consumer<Connection> answered,
+      ToLongFunction<Connection> incompleteBytes,
+      BiConsumer<Connection, String> fail) {
     this.id = id;
     this.client = client;
-    this.loop = loop;
+    this.answered = answered;
+    this.incompleteBytes = incompleteBytes;
+    this.fail = fail;
   }
 
   String id() {
@@ -45,7 +62,7 @@ final class Connection implements ClientMemory.Holder {
    * @param release gives the request's memory back
    */
   Exchange begin(Runnable release) {
-    Exchange exchange = new Exchange(() -> loop.answered(this), release);
+    Exchange exchange = new Exchange(() -> answered.accept(this), release);
     exchanges.add(exchange);
     return exchange;
   }
@@ -92,7 +109,7 @@ final class Connection implements ClientMemory.Holder {
 
   @Override
   public long bufferedBytes() {
-    long bytes = writingBytes + loop.incompleteBytes(this);
+    long bytes = writingBytes + incompleteBytes.applyAsLong(this);
     for (Exchange each : exchanges) {
       bytes += each.isAnswered() && each.answer() != null ? each.answer().size() : 0;
     }
@@ -101,7 +118,7 @@ final class Connection implements ClientMemory.Holder {
 
   @Override
   public void evict() {
-    loop.fail(this, principal + " holds too much in incomplete requests and unread answers");
+    fail.accept(this, principal + " holds too much in incomplete requests and unread answers");
   }
 
   /** The memory of what is still worked on is given back, too: nobody will read more of it. */

@@ -158,7 +158,13 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       LOG.debug("A Kafka client was gone before it was served", e);
       return;
     }
-    Connection connection = new Connection(id, socket.socket().getInetAddress(), this);
+    Connection connection =
+        new Connection(
+            id,
+            socket.socket().getInetAddress(),
+            this::answered,
+            this::incompleteBytes,
+            this::fail);
     connections.put(id, connection);
     greeting.add(connection);
     limits

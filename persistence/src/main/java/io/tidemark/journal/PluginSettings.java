@@ -8,6 +8,16 @@ import java.util.List;
 
 /** Validates the settings of the journal plugins and snapshot stores before their first use. */
 public final class PluginSettings {
+  /**
+   * Partitions have their own plugin instances that share the application's writers. The
+   * configuration does not express this by reference, because overrides of a loaded block would not
+   * reach its references.
+   */
+  static final String LOG_JOURNALS = "tidemark.log-journal.";
+
+  /** The store of the replicated logs, which delete the events that their snapshots cover. */
+  static final String LOG_SNAPSHOTS = "tidemark.log-snapshot-store";
+
   /** The configuration path of the read journal. */
   public static final String READ_JOURNAL = "tidemark.read-journal";
 
@@ -21,7 +31,7 @@ public final class PluginSettings {
           "tidemark.log-journal.each-commit",
           "tidemark.log-journal.os",
           "tidemark.snapshot-store",
-          SegmentSnapshotStore.OF_LOGS);
+          LOG_SNAPSHOTS);
 
   private PluginSettings() {}
 
@@ -32,8 +42,8 @@ public final class PluginSettings {
   static void check(Config config) {
     for (String plugin : JOURNALS) {
       checkDispatcher(config, plugin);
-      SegmentJournal.writerCount(config, plugin);
-      FlushPolicy policy = SegmentJournal.flushPolicy(config, plugin);
+      writerCount(config, plugin);
+      FlushPolicy policy = flushPolicy(config, plugin);
       if (plugin.equals(QUORUM) && policy != FlushPolicy.EACH_COMMIT) {
         throw new IllegalArgumentException(
             plugin
@@ -42,8 +52,8 @@ public final class PluginSettings {
       }
     }
     OTHERS.forEach(plugin -> checkDispatcher(config, plugin));
-    SegmentSnapshotStore.keep(config, "tidemark.snapshot-store");
-    SegmentSnapshotStore.keep(config, SegmentSnapshotStore.OF_LOGS);
+    snapshotsToKeep(config, "tidemark.snapshot-store");
+    snapshotsToKeep(config, LOG_SNAPSHOTS);
     refreshInterval(config, READ_JOURNAL);
   }
 
@@ -64,5 +74,27 @@ public final class PluginSettings {
     return Duration.ofMillis(
         new SettingsReader(config)
             .millis(path + ".refresh-interval", Duration.ofMillis(1), Duration.ofDays(1)));
+  }
+
+  /**
+   * @param config the configuration that contains the plugin's settings at this path
+   */
+  static FlushPolicy flushPolicy(Config config, String path) {
+    String name =
+        new SettingsReader(config).oneOf(path + ".flush-policy", List.of("each-commit", "os"));
+    return name.equals("os") ? FlushPolicy.OS : FlushPolicy.EACH_COMMIT;
+  }
+
+  static int writerCount(Config config, String path) {
+    return new SettingsReader(config).number(path + ".writers", 1, 64);
+  }
+
+  /**
+   * @param config the configuration that contains the plugin's settings at this path
+   */
+  static int snapshotsToKeep(Config config, String path) {
+    // With a single snapshot, damage to it would lose the whole log.
+    int least = path.equals(LOG_SNAPSHOTS) ? 2 : 0;
+    return new SettingsReader(config).number(path + ".keep", least, Integer.MAX_VALUE);
   }
 }

@@ -14,7 +14,6 @@ import io.tidemark.journal.commit.JournalWriters;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
 import io.tidemark.journal.segment.AtomicEntries;
-import io.tidemark.settings.SettingsReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,13 +36,6 @@ import scala.runtime.BoxedUnit;
  */
 public final class SegmentJournal extends AsyncWriteJournal {
   public static final String BLOCKING = "akka.actor.default-blocking-io-dispatcher";
-
-  /**
-   * Partitions have their own plugin instances that share the application's writers. The
-   * configuration does not express this by reference, because overrides of a loaded block would not
-   * reach its references.
-   */
-  static final String OF_LOGS = "tidemark.log-journal.";
 
   /** With more waiting requests, the writers get groups that are worth waking them. */
   private static final int BACKLOG = 64;
@@ -68,9 +60,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
     storage = Storage.get(context().system());
     codec = new EventCodec(system, storage.buffers());
-    String sharing = path.replace(OF_LOGS, "tidemark.journal.");
+    String sharing = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
     Config settings = path.equals(sharing) ? config.atPath(path) : system.settings().config();
-    FlushPolicy policy = flushPolicy(settings, sharing);
+    FlushPolicy policy = PluginSettings.flushPolicy(settings, sharing);
     if (policy == FlushPolicy.OS) {
       try {
         storage.directory().acknowledgesUnflushed(path);
@@ -79,22 +71,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
             "Journal " + path + " cannot write to its storage directory: " + e, e);
       }
     }
-    writers = storage.writers(sharing, writerCount(settings, sharing), policy);
-    ownLogs = path.startsWith(OF_LOGS) || path.equals(PluginSettings.QUORUM);
+    writers = storage.writers(sharing, PluginSettings.writerCount(settings, sharing), policy);
+    ownLogs = path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
     blocking = system.dispatchers().lookup(BLOCKING);
-  }
-
-  /**
-   * @param config the configuration that contains the plugin's settings at this path
-   */
-  static FlushPolicy flushPolicy(Config config, String path) {
-    String name =
-        new SettingsReader(config).oneOf(path + ".flush-policy", List.of("each-commit", "os"));
-    return name.equals("os") ? FlushPolicy.OS : FlushPolicy.EACH_COMMIT;
-  }
-
-  static int writerCount(Config config, String path) {
-    return new SettingsReader(config).number(path + ".writers", 1, 64);
   }
 
   /**

@@ -15,7 +15,6 @@ import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.journal.snapshot.SnapshotFiles.Key;
 import io.tidemark.log.LogState;
-import io.tidemark.settings.SettingsReader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -37,9 +36,6 @@ import scala.concurrent.Future;
 public final class SegmentSnapshotStore extends SnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentSnapshotStore.class);
 
-  /** The store of the replicated logs, which delete the events that their snapshots cover. */
-  static final String OF_LOGS = "tidemark.log-snapshot-store";
-
   /** Limits how many logs recover at the same time, and so the memory for it. Idle threads end. */
   private static final ThreadPoolExecutor RECOVERIES = recoveries();
 
@@ -53,12 +49,13 @@ public final class SegmentSnapshotStore extends SnapshotStore {
 
   /** Akka calls this; {@code path} is the path of this instance's configuration. */
   public SegmentSnapshotStore(Config config, String path) {
-    keep = keep(config.atPath(path), path);
+    keep = PluginSettings.snapshotsToKeep(config.atPath(path), path);
     ActorSystem system = context().system();
     storage = Storage.get(system);
     files = storage.snapshots();
     serialization = SerializationExtension.get(system);
-    logStates = path.equals(OF_LOGS) ? new LogStates(storage.logs(), files) : null;
+    logStates =
+        path.equals(PluginSettings.LOG_SNAPSHOTS) ? new LogStates(storage.logs(), files) : null;
   }
 
   private static ThreadPoolExecutor recoveries() {
@@ -77,15 +74,6 @@ public final class SegmentSnapshotStore extends SnapshotStore {
             });
     executor.allowCoreThreadTimeOut(true);
     return executor;
-  }
-
-  /**
-   * @param config the configuration that contains the plugin's settings at this path
-   */
-  static int keep(Config config, String path) {
-    // With a single snapshot, damage to it would lose the whole log.
-    int least = path.equals(OF_LOGS) ? 2 : 0;
-    return new SettingsReader(config).number(path + ".keep", least, Integer.MAX_VALUE);
   }
 
   @Override

@@ -158,7 +158,7 @@ public final class Storage implements Extension {
    * start. Does not cover the logs in {@link StorageDirectory#missingLogs}.
    */
   public boolean replicasAreComplete() {
-    return directory.isComplete(SegmentJournal.OF_LOGS);
+    return directory.isComplete(PluginSettings.LOG_JOURNALS);
   }
 
   /** Reads entries without blocking the writers. Do not call it on actor threads. */
@@ -176,21 +176,6 @@ public final class Storage implements Extension {
 
   DiskSpace space() {
     return space;
-  }
-
-  /** How many bytes of unfinished writes were truncated since the start. */
-  public long cutBytes() {
-    return logs.cutBytes();
-  }
-
-  /**
-   * The logs that may be incomplete, by persistence ID, with the number of bytes that were
-   * truncated since the start. After a power loss, these bytes are the write that was in progress.
-   * After the death of only the process they are most likely damage, and may include acknowledged
-   * events of the log's last group commit.
-   */
-  public Map<String, Long> cuts() {
-    return logs.cuts();
   }
 
   /** Statistics since the storage was opened. Reading them every second is cheap. */

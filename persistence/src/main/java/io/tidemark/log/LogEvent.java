@@ -100,11 +100,4 @@ public sealed interface LogEvent {
   record QuorumVote(int epoch, int leaderId, int votedFor, UUID votedDirectory) {
     public static final QuorumVote NONE = new QuorumVote(0, -1, -1, null);
   }
-
-  /**
-   * A voter of a quorum. The same ID with another directory is a different voter (KIP-853).
-   *
-   * @param address {@code host:port} of its actor system
-   */
-  record Voter(int id, UUID directoryId, String address) {}
 }

@@ -10,7 +10,6 @@ import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.record.Checksums;
 import io.tidemark.record.Fields;
@@ -19,10 +18,6 @@ import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
@@ -56,7 +51,7 @@ public final class LogEventCodec {
       return HEAD + 16 + appended.batches().remaining();
     }
     if (event instanceof VotersRecorded recorded) {
-      return HEAD + sizeOf(recorded.voters());
+      return HEAD + VoterCodec.sizeOf(recorded.voters());
     }
     if (event instanceof SnapshotTaken taken) {
       return HEAD + 8 + taken.snapshot().sizeInBytes();
@@ -65,13 +60,6 @@ public final class LogEventCodec {
       return HEAD + installed.snapshot().sizeInBytes();
     }
     return HEAD + 40;
-  }
-
-  static int sizeOf(List<Voter> voters) {
-    return 4
-        + voters.stream()
-            .mapToInt(v -> 28 + v.address().getBytes(StandardCharsets.UTF_8).length)
-            .sum();
   }
 
   public static void encode(LogEvent event, ByteBuffer out) {
@@ -92,7 +80,7 @@ public final class LogEventCodec {
     } else if (event instanceof VoteRecorded e) {
       put(out, VOTED, e, (f, it) -> putVote(f, it.vote()));
     } else if (event instanceof VotersRecorded e) {
-      put(out, VOTERS, e, (f, it) -> putVoters(f, it.voters()));
+      put(out, VOTERS, e, (f, it) -> VoterCodec.putVoters(f, it.voters()));
     } else if (event instanceof SnapshotTaken e) {
       put(out, SNAPSHOT_TAKEN, e, (f, it) -> it.snapshot().put(f.putLong(it.startOffset())));
     } else if (event instanceof SnapshotInstalled e) {
@@ -156,7 +144,7 @@ public final class LogEventCodec {
       case HW_CHECKPOINTED -> new HighWatermarkCheckpointed(in.getLong());
       case START_ADVANCED -> new LogStartAdvanced(in.getLong());
       case VOTED -> new VoteRecorded(getVote(in));
-      case VOTERS -> new VotersRecorded(getVoters(in));
+      case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
       case SNAPSHOT_TAKEN -> {
         long start = in.getLong();
         yield new SnapshotTaken(LogSnapshot.get(in), start);
@@ -174,7 +162,7 @@ public final class LogEventCodec {
           f.putInt(it.epoch()).putInt(it.leaderId()).putInt(it.votedFor());
           f.put((byte) (it.votedDirectory() == null ? 0 : 1));
           if (it.votedDirectory() != null) {
-            putUuid(f, it.votedDirectory());
+            VoterCodec.putUuid(f, it.votedDirectory());
           }
         });
   }
@@ -182,49 +170,8 @@ public final class LogEventCodec {
   static QuorumVote getVote(ByteBuffer in) {
     return Fields.read(
         in,
-        f -> new QuorumVote(f.getInt(), f.getInt(), f.getInt(), f.get() == 0 ? null : getUuid(f)));
-  }
-
-  static void putVoters(ByteBuffer out, List<Voter> voters) {
-    out.putInt(voters.size());
-    for (Voter voter : voters) {
-      Fields.write(
-          out,
-          voter,
-          (f, it) -> {
-            byte[] address = it.address().getBytes(StandardCharsets.UTF_8);
-            putUuid(f.putInt(it.id()), it.directoryId());
-            f.putInt(address.length).put(address);
-          });
-    }
-  }
-
-  static List<Voter> getVoters(ByteBuffer in) {
-    int count = in.getInt();
-    List<Voter> voters = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      voters.add(Fields.read(in, LogEventCodec::getVoter));
-    }
-    return voters;
-  }
-
-  private static Voter getVoter(ByteBuffer in) {
-    int id = in.getInt();
-    UUID directory = getUuid(in);
-    int length = in.getInt();
-    if (length < 0 || length > in.remaining()) {
-      throw new IllegalArgumentException("log event: address of " + length + " bytes");
-    }
-    byte[] address = new byte[length];
-    in.get(address);
-    return new Voter(id, directory, new String(address, StandardCharsets.UTF_8));
-  }
-
-  private static void putUuid(ByteBuffer out, UUID uuid) {
-    out.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
-  }
-
-  private static UUID getUuid(ByteBuffer in) {
-    return new UUID(in.getLong(), in.getLong());
+        f ->
+            new QuorumVote(
+                f.getInt(), f.getInt(), f.getInt(), f.get() == 0 ? null : VoterCodec.getUuid(f)));
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.log;
 
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.record.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -22,7 +21,7 @@ public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuf
   }
 
   int sizeInBytes() {
-    return 4 + 8 + 4 + LogEventCodec.sizeOf(voters) + 4 + content.remaining();
+    return 4 + 8 + 4 + VoterCodec.sizeOf(voters) + 4 + content.remaining();
   }
 
   void put(ByteBuffer out) {
@@ -31,7 +30,7 @@ public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuf
         this,
         (f, it) -> {
           f.putLong(it.endOffset).putInt(it.epoch);
-          LogEventCodec.putVoters(f, it.voters);
+          VoterCodec.putVoters(f, it.voters);
           f.putInt(it.content.remaining()).put(it.content.duplicate());
         });
   }
@@ -39,8 +38,7 @@ public record LogSnapshot(long endOffset, int epoch, List<Voter> voters, ByteBuf
   /** The result shares the buffer's bytes. */
   static LogSnapshot get(ByteBuffer in) {
     return Fields.read(
-        in,
-        f -> new LogSnapshot(f.getLong(), f.getInt(), LogEventCodec.getVoters(f), contentIn(f)));
+        in, f -> new LogSnapshot(f.getLong(), f.getInt(), VoterCodec.getVoters(f), contentIn(f)));
   }
 
   private static ByteBuffer contentIn(ByteBuffer in) {

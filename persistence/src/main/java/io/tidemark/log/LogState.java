@@ -10,7 +10,6 @@ import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.record.RecordBatch;
 import java.util.List;
@@ -141,7 +140,7 @@ public record LogState(
    * then take less than 1% of the log's size.
    */
   long bytesWorthASnapshot() {
-    long index = (long) LogStateCodec.POINT_BYTES * layout.index().size();
+    long index = (long) OffsetIndex.POINT_BYTES * layout.index().size();
     long aborted = (long) AbortedIndex.Entry.BYTES * transactions().aborted().entries().size();
     return Math.max(Layout.SMALLEST_SPAN, 100 * (index + aborted));
   }

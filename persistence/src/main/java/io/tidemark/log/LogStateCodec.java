@@ -18,9 +18,6 @@ import java.util.Map;
 final class LogStateCodec {
   private static final byte VERSION = 1;
 
-  /** Size of one span in the index. Spans are the largest part of a large log's snapshot. */
-  static final int POINT_BYTES = 5 * 8;
-
   private LogStateCodec() {}
 
   static int sizeOf(LogState state) {
@@ -35,7 +32,7 @@ final class LogStateCodec {
         + producers
         + 33
         + sizeOf(state.quorum())
-        + (4 + state.layout().index().size() * POINT_BYTES)
+        + (4 + state.layout().index().size() * OffsetIndex.POINT_BYTES)
         + (4 + state.layout().cuts().list().size() * 16)
         + 3 * 8
         + TransactionsCodec.sizeOf(state.transactions());
@@ -44,7 +41,7 @@ final class LogStateCodec {
   private static int sizeOf(QuorumLogState quorum) {
     int sets = 4;
     for (VoterSets.Entry set : quorum.voterSets().entries()) {
-      sets += 8 + LogEventCodec.sizeOf(set.voters());
+      sets += 8 + VoterCodec.sizeOf(set.voters());
     }
     return sets + quorum.snapshot().sizeInBytes() + 4;
   }
@@ -67,7 +64,7 @@ final class LogStateCodec {
     List<VoterSets.Entry> sets = state.quorum().voterSets().entries();
     out.putInt(sets.size());
     for (VoterSets.Entry set : sets) {
-      LogEventCodec.putVoters(out.putLong(set.offset()), set.voters());
+      VoterCodec.putVoters(out.putLong(set.offset()), set.voters());
     }
     state.snapshot().put(out);
     out.putInt(state.quorum().startEpoch());
@@ -157,7 +154,7 @@ final class LogStateCodec {
     List<VoterSets.Entry> sets = new ArrayList<>();
     for (int left = in.getInt(); left > 0; left--) {
       long offset = in.getLong();
-      sets.add(new VoterSets.Entry(offset, LogEventCodec.getVoters(in)));
+      sets.add(new VoterSets.Entry(offset, VoterCodec.getVoters(in)));
     }
     return new QuorumLogState(vote, new VoterSets(sets), LogSnapshot.get(in), in.getInt());
   }

@@ -11,6 +11,8 @@ import org.pcollections.TreePVector;
  * increase in offset and in sequence number, and never decrease in position.
  */
 final class OffsetIndex {
+  /** Size of one encoded span. Spans are the largest part of a large log's snapshot. */
+  static final int POINT_BYTES = 5 * 8;
 
   /**
    * The start of a span. The span ends at the next point.

@@ -23,7 +23,7 @@ public final class ProducerStates {
    * Maximum number of producers. Beyond it, the one that has been inactive for longest is
    * forgotten, unless a transaction needs it.
    */
-  static final int MAX_PRODUCERS = 10_000;
+  static final int MAX_PRODUCERS = Transactions.MAX_MARKERS;
 
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
   public record Batch(

@@ -25,6 +25,9 @@ public record Transactions(
     List<Ended> recent,
     long undoableFrom,
     AbortedIndex aborted) {
+  /** Maximum number of producers whose last marker is remembered. */
+  static final int MAX_MARKERS = 10_000;
+
   /** A transaction without a marker. */
   public record Open(short producerEpoch, long firstOffset) {
     public static final Open NONE = new Open((short) -1, Long.MAX_VALUE);
@@ -122,7 +125,7 @@ public record Transactions(
   }
 
   private PMap<Long, Marker> withRoomFor(long producerId) {
-    if (markers.size() < ProducerStates.MAX_PRODUCERS || markers.containsKey(producerId)) {
+    if (markers.size() < MAX_MARKERS || markers.containsKey(producerId)) {
       return markers;
     }
     return markers.keySet().stream()

@@ -1,6 +1,5 @@
 package io.tidemark.log;
 
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;

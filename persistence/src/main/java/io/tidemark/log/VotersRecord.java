@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import io.tidemark.common.Compression;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
@@ -20,8 +19,8 @@ public final class VotersRecord {
   /** Creates a batch with base offset 0 and without a leader epoch. The leader sets both. */
   public static ByteBuffer batch(List<Voter> voters) {
     ByteBuffer key = ByteBuffer.allocate(4).putShort(VERSION).putShort(TYPE).flip();
-    ByteBuffer value = ByteBuffer.allocate(LogEventCodec.sizeOf(voters));
-    LogEventCodec.putVoters(value, voters);
+    ByteBuffer value = ByteBuffer.allocate(VoterCodec.sizeOf(voters));
+    VoterCodec.putVoters(value, voters);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 128 + value.position());
     builder.append(0, key, value.flip(), List.of());
     return builder.buildControl(0, 0);
@@ -32,7 +31,7 @@ public final class VotersRecord {
     for (Record record : batch.records()) {
       ByteBuffer key = record.key();
       if (key != null && key.remaining() == 4 && key.getShort(key.position() + 2) == TYPE) {
-        return LogEventCodec.getVoters(record.value().duplicate());
+        return VoterCodec.getVoters(record.value().duplicate());
       }
     }
     return List.of();

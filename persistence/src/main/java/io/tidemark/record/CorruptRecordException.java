@@ -12,4 +12,9 @@ public class CorruptRecordException extends TidemarkException {
   public CorruptRecordException(String message, Throwable cause) {
     super(ErrorCode.CORRUPT_MESSAGE, message, cause);
   }
+
+  static CorruptRecordException inBatch(long baseOffset, String reason, Throwable cause) {
+    return new CorruptRecordException(
+        "batch at offset %d: %s".formatted(baseOffset, reason), cause);
+  }
 }

@@ -79,4 +79,9 @@ public final class ParsedBatches {
   public String toString() {
     return buffer.remaining() + " bytes";
   }
+
+  /** Like {@link #stamp}, for batches that are not parsed yet. */
+  public static ByteBuffer stampBuffer(ByteBuffer batches, long baseOffset, int leaderEpoch) {
+    return stamp(RecordBatches.list(batches), baseOffset, leaderEpoch).buffer();
+  }
 }

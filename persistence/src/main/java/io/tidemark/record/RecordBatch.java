@@ -273,7 +273,10 @@ public final class RecordBatch {
         throw corrupt(e.getMessage(), e);
       }
     }
-    return new RecordReader(this, payload, (attributes() & LOG_APPEND_TIME_BIT) != 0);
+    boolean logAppendTime = (attributes() & LOG_APPEND_TIME_BIT) != 0;
+    long timestamp = logAppendTime ? maxTimestamp() : baseTimestamp();
+    return new RecordReader(
+        payload, recordCount(), baseOffset(), lastOffsetDelta(), timestamp, logAppendTime);
   }
 
   CorruptRecordException corrupt(String reason) {
@@ -281,8 +284,7 @@ public final class RecordBatch {
   }
 
   private CorruptRecordException corrupt(String reason, Throwable cause) {
-    return new CorruptRecordException(
-        "batch at offset %d: %s".formatted(baseOffset(), reason), cause);
+    return CorruptRecordException.inBatch(baseOffset(), reason, cause);
   }
 
   private void checkNumbers() {

@@ -91,11 +91,6 @@ public final class RecordBatches {
     return produced;
   }
 
-  /** Like {@link ParsedBatches#stamp}, for batches that are not parsed yet. */
-  public static ByteBuffer stamp(ByteBuffer batches, long baseOffset, int leaderEpoch) {
-    return ParsedBatches.stamp(list(batches), baseOffset, leaderEpoch).buffer();
-  }
-
   private static void checkProducedHeader(RecordBatch batch) {
     if (batch.baseOffset() != 0) {
       throw batch.corrupt("a producer's batch must have base offset 0");

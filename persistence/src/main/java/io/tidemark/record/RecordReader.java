@@ -17,7 +17,6 @@ import java.util.List;
 public final class RecordReader {
   private static final int ABSENT = -1;
 
-  private final RecordBatch batch;
   private final ByteBuffer payload;
   private final int end;
   private final long baseOffset;
@@ -40,17 +39,25 @@ public final class RecordReader {
   private int headersAt;
   private int headerCount;
 
-  RecordReader(RecordBatch batch, ByteBuffer payload, boolean logAppendTime) {
-    this.batch = batch;
+  /**
+   * @param baseTimestamp with {@code logAppendTime}, the timestamp of all records
+   */
+  RecordReader(
+      ByteBuffer payload,
+      int count,
+      long baseOffset,
+      int lastOffsetDelta,
+      long baseTimestamp,
+      boolean logAppendTime) {
     this.payload = payload;
     this.end = payload.limit();
-    this.baseOffset = batch.baseOffset();
-    this.baseTimestamp = logAppendTime ? batch.maxTimestamp() : batch.baseTimestamp();
+    this.baseOffset = baseOffset;
+    this.baseTimestamp = baseTimestamp;
     this.logAppendTime = logAppendTime;
-    this.lastOffsetDelta = batch.lastOffsetDelta();
-    this.count = batch.recordCount();
+    this.lastOffsetDelta = lastOffsetDelta;
+    this.count = count;
     if (count > end / MIN_RECORD_BYTES) {
-      throw batch.corrupt("%d records cannot fit into %d bytes".formatted(count, end));
+      throw corruptBatch("%d records cannot fit into %d bytes".formatted(count, end));
     }
   }
 
@@ -61,7 +68,7 @@ public final class RecordReader {
   public boolean next() {
     if (read == count) {
       if (position != end) {
-        throw batch.corrupt("%d extra bytes after its last record".formatted(end - position));
+        throw corruptBatch("%d extra bytes after its last record".formatted(end - position));
       }
       return false;
     }
@@ -223,6 +230,10 @@ public final class RecordReader {
   }
 
   private CorruptRecordException corrupt(String reason) {
-    return batch.corrupt("record %d: %s".formatted(read, reason));
+    return corruptBatch("record %d: %s".formatted(read, reason));
+  }
+
+  private CorruptRecordException corruptBatch(String reason) {
+    return CorruptRecordException.inBatch(baseOffset, reason, null);
   }
 }

@@ -7,7 +7,6 @@ import io.tidemark.common.StorageException;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;
-import io.tidemark.journal.commit.JournalWriter;
 import io.tidemark.journal.commit.Redo;
 import io.tidemark.journal.commit.WriteAhead;
 import io.tidemark.journal.directory.StorageDirectory;
@@ -133,7 +132,7 @@ class BitFlipTest {
   }
 
   private void commit(GroupCommit commit, int length, String... ids) {
-    List<JournalWriter.Task> tasks = new ArrayList<>();
+    List<GroupCommit.Task> tasks = new ArrayList<>();
     for (String id : ids) {
       long next = events.get(id).size() + 1;
       if (!tasks.stream().anyMatch(it -> it.entries().get(0).persistenceId().equals(id))) {
@@ -142,7 +141,7 @@ class BitFlipTest {
       String payload = id + random.nextInt() + "-".repeat(length);
       events.get(id).add(next + "=" + payload);
       tasks.add(
-          new JournalWriter.Task(
+          new GroupCommit.Task(
               List.of(LogFixture.encoded(id, next, payload)),
               0,
               null,

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;
-import io.tidemark.journal.commit.JournalWriter;
 import io.tidemark.journal.commit.Redo;
 import io.tidemark.journal.commit.WriteAhead;
 import io.tidemark.journal.directory.StorageDirectory;
@@ -296,7 +295,7 @@ final class SimulatedStorage {
 
   /** A group of writes, after the recovery of the logs that have failed. */
   void commit(GroupCommit commit, List<String> ids) throws IOException {
-    List<JournalWriter.Task> tasks = new ArrayList<>();
+    List<GroupCommit.Task> tasks = new ArrayList<>();
     List<ExpectedLog> logsOfTasks = new ArrayList<>();
     List<Long> ends = new ArrayList<>();
     for (int i = random.nextInt(6); i >= 0; i--) {
@@ -322,7 +321,7 @@ final class SimulatedStorage {
     }
   }
 
-  private JournalWriter.Task task(ExpectedLog log) {
+  private GroupCommit.Task task(ExpectedLog log) {
     long first = log.next();
     AtomicEntries entries;
     if (random.nextInt(20) == 0) {
@@ -337,7 +336,7 @@ final class SimulatedStorage {
       log.wrote(payloads);
       entries = LogFixture.encoded(log.id, first, payloads);
     }
-    return new JournalWriter.Task(List.of(entries), 0, null, new CompletableFuture<>(), 0);
+    return new GroupCommit.Task(List.of(entries), 0, null, new CompletableFuture<>(), 0);
   }
 
   /** Closes in order, as an ActorSystem does at its end. */

@@ -17,7 +17,6 @@ import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;

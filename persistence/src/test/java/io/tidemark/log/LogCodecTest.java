@@ -14,7 +14,6 @@ import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogFixtures.Memory;
 import io.tidemark.record.Checksums;

@@ -9,9 +9,8 @@ import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.record.ParsedBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -32,7 +31,7 @@ class QuorumLogStateTest {
   }
 
   private void append(List<Voter> voters, long highWatermark) {
-    ByteBuffer batch = RecordBatches.stamp(VotersRecord.batch(voters), log.endOffset(), 1);
+    ByteBuffer batch = ParsedBatches.stampBuffer(VotersRecord.batch(voters), log.endOffset(), 1);
     log = log.apply(new BatchesAppended(batch, highWatermark));
   }
 

@@ -188,7 +188,8 @@ class KafkaCompatibilityTest {
     assertEquals(List.of(44L, 47L), ours.records().stream().map(Record::offset).toList());
     assertThrows(
         CorruptRecordException.class,
-        () -> RecordBatches.validateProduced(RecordBatches.stamp(ours.buffer(), 0, -1), 1_000));
+        () ->
+            RecordBatches.validateProduced(ParsedBatches.stampBuffer(ours.buffer(), 0, -1), 1_000));
   }
 
   @Test
@@ -197,7 +198,7 @@ class KafkaCompatibilityTest {
         Batches.concatenated(
             Batches.batch(Compression.NONE, "a", "b"), Batches.batch(Compression.GZIP, "c"));
 
-    ByteBuffer stamped = RecordBatches.stamp(produced, BASE_OFFSET, LEADER_EPOCH);
+    ByteBuffer stamped = ParsedBatches.stampBuffer(produced, BASE_OFFSET, LEADER_EPOCH);
 
     List<Long> offsets = new ArrayList<>();
     for (MutableRecordBatch batch : MemoryRecords.readableRecords(stamped).batches()) {

@@ -112,7 +112,7 @@ class ProducedBatchesTest {
     RecordBatches.validateProduced(direct.asReadOnlyBuffer(), LIMIT);
     RecordBatches.validateProduced(direct, LIMIT);
     RecordBatch read = RecordBatches.list(direct).get(0);
-    ByteBuffer stamped = RecordBatches.stamp(direct, 9, 2);
+    ByteBuffer stamped = ParsedBatches.stampBuffer(direct, 9, 2);
 
     assertEquals(33, direct.position());
     assertEquals(batch, read.buffer());

@@ -146,7 +146,8 @@ class RecordBatchPropertiesTest {
     ByteBuffer input = Batches.concatenated(produced);
     byte[] before = input.array().clone();
 
-    ByteBuffer stamped = RecordBatches.stamp(input.asReadOnlyBuffer(), baseOffset, leaderEpoch);
+    ByteBuffer stamped =
+        ParsedBatches.stampBuffer(input.asReadOnlyBuffer(), baseOffset, leaderEpoch);
 
     assertEquals(ByteBuffer.wrap(before), input);
     long expected = baseOffset;

@@ -1,7 +1,7 @@
 package io.tidemark.protocol;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -71,7 +71,7 @@ public sealed interface QuorumMessage {
       UUID directoryId,
       String address,
       boolean blank,
-      java.util.List<io.tidemark.log.LogEvent.Voter> voters,
+      java.util.List<io.tidemark.log.Voter> voters,
       int leaderId,
       int epoch)
       implements QuorumMessage {}

@@ -1,7 +1,7 @@
 package io.tidemark.wire;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.FetchRequest;

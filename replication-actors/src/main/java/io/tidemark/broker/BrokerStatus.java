@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.replica.ReplicaStatus;
 import java.util.List;
 

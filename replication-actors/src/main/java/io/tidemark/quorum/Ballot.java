@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -10,8 +10,8 @@ import static io.tidemark.quorum.Roles.NO_NODE;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.QuorumVote;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogState;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;

@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.replication.CommitRule;
 import io.tidemark.replication.FollowerProgress;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidemark.quorum;
 
 import io.tidemark.common.QuorumDescription;
 import io.tidemark.common.QuorumDescription.Replica;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.replication.LeaderCore;
 import java.util.List;
 import java.util.Map;

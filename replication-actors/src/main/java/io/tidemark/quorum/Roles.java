@@ -10,9 +10,9 @@ import static io.tidemark.quorum.QuorumState.STOPPED;
 import static io.tidemark.quorum.QuorumState.UNATTACHED;
 
 import io.tidemark.log.LogEvent.QuorumVote;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogState;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage.HelloRequest;
 import io.tidemark.protocol.QuorumMessage.VoteRequest;

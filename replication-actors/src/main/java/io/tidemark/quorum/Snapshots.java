@@ -1,9 +1,9 @@
 package io.tidemark.quorum;
 
 import io.tidemark.log.LogEvent.SnapshotTaken;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.LogState;
+import io.tidemark.log.Voter;
 import io.tidemark.replication.LogWriter;
 import java.util.List;
 

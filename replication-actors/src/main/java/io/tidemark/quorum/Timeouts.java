@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.QuorumMessage.HelloRequest;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 
 /** A change of the quorum's voters, one at a time (KIP-853). */
 public sealed interface VoterChange {

@@ -1,7 +1,7 @@
 package io.tidemark.quorum;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.replication.FollowerProgress;
 import io.tidemark.replication.LeaderCore;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.tidemark.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.quorum.QuorumMember;

@@ -10,7 +10,7 @@ import io.tidemark.controller.QuorumRequests.Refuse;
 import io.tidemark.controller.QuorumRequests.Route;
 import io.tidemark.controller.QuorumRequests.ToController;
 import io.tidemark.controller.QuorumRequests.View;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;

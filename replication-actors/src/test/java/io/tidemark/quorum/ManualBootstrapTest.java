@@ -5,7 +5,7 @@ import static io.tidemark.quorum.LoneMember.directory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
 import io.tidemark.replication.ReplicaEffect;

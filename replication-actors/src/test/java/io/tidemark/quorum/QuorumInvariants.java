@@ -1,8 +1,8 @@
 package io.tidemark.quorum;
 
 import io.tidemark.log.LogEvent.LogTruncated;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
+import io.tidemark.log.Voter;
 import io.tidemark.quorum.QuorumSimulation.Node;
 import io.tidemark.replication.ReplicaEffect;
 import java.util.ArrayList;

@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.VoteRecorded;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.quorum.QuorumSimulation.Node;

@@ -1,9 +1,9 @@
 package io.tidemark.quorum;
 
 import io.tidemark.common.Compression;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.LogState;
+import io.tidemark.log.Voter;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;

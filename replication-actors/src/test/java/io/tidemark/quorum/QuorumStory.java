@@ -1,6 +1,6 @@
 package io.tidemark.quorum;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.quorum.QuorumSimulation.Node;
 import io.tidemark.stories.Command;
 import io.tidemark.stories.Story;

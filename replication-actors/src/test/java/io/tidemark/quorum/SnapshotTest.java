@@ -21,8 +21,8 @@ import io.tidemark.protocol.FetchSnapshotRequest;
 import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.quorum.QuorumEffect.SnapshotLoaded;
 import io.tidemark.quorum.QuorumSimulation.Node;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -306,7 +306,8 @@ class SnapshotTest {
   void a_late_snapshot_whose_voter_set_is_no_longer_known_is_dropped() {
     BatchesAppended change =
         new BatchesAppended(
-            RecordBatches.stamp(VotersRecord.batch(LoneMember.VOTERS.subList(0, 2)), 3, 1), 3);
+            ParsedBatches.stampBuffer(VotersRecord.batch(LoneMember.VOTERS.subList(0, 2)), 3, 1),
+            3);
     LoneMember member = LoneMember.restartedWith(records(1, 0, 3, 0), change, records(1, 4, 1, 4));
 
     member.give(new QuorumInput.SnapshotMade(2, ByteBuffer.wrap(CONTENT)));

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.log.VotersRecord;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -20,7 +20,7 @@ import io.tidemark.quorum.QuorumEffect.AnswerVoterChange;
 import io.tidemark.quorum.QuorumEffect.LostLeadership;
 import io.tidemark.quorum.QuorumEffect.VotersAppended;
 import io.tidemark.quorum.QuorumSimulation.Node;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.replication.ReplicaEffect;
 import java.util.ArrayList;
 import java.util.List;
@@ -219,7 +219,7 @@ class VoterChangesTest {
     List<Voter> more = new ArrayList<>(LoneMember.VOTERS);
     more.add(FOURTH);
     BatchesAppended record =
-        new BatchesAppended(RecordBatches.stamp(VotersRecord.batch(more), 3, 2), 0);
+        new BatchesAppended(ParsedBatches.stampBuffer(VotersRecord.batch(more), 3, 2), 0);
     LoneMember member = LoneMember.restartedWith(records(1, 0, 3, 0), record, knewLeader(4, 2));
     assertEquals(List.of(1, 2, 3, 4), voters(member));
     long id = member.sent(FetchRequest.class).get(0).requestId();

@@ -11,12 +11,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent.BatchesAppended;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.log.VotersRecord;
 import io.tidemark.quorum.QuorumEffect.AnswerVoterChange;
 import io.tidemark.quorum.QuorumEffect.SendVote;
 import io.tidemark.quorum.QuorumSimulation.Node;
-import io.tidemark.record.RecordBatches;
+import io.tidemark.record.ParsedBatches;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -85,7 +85,8 @@ class VoterRemovalTest {
     List<Voter> others = LoneMember.VOTERS.subList(1, 3);
     BatchesAppended record =
         new BatchesAppended(
-            RecordBatches.stamp(VotersRecord.batch(others), 3, 2), Math.min(3, highWatermark));
+            ParsedBatches.stampBuffer(VotersRecord.batch(others), 3, 2),
+            Math.min(3, highWatermark));
     return LoneMember.restartedWith(
         records(1, 0, 3, 0), record, records(2, 4, 1, highWatermark), knewLeader(2, 2));
   }

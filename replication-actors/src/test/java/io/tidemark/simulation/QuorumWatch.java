@@ -1,9 +1,9 @@
 package io.tidemark.simulation;
 
 import io.tidemark.log.LogEvent.LogTruncated;
-import io.tidemark.log.LogEvent.Voter;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogSnapshot;
+import io.tidemark.log.Voter;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.replication.ReplicaEffect;

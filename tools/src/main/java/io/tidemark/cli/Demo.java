@@ -40,14 +40,30 @@ final class Demo {
   private static final int MAX_WAITING_BYTES = 32 << 20;
   private static final long POLL_MILLIS = 50;
 
-  /** The arguments of the demo. */
+  /** How much is lost in the middle. */
+  enum Fault {
+    NONE,
+    /** The node that leads most partitions. */
+    BUSIEST,
+    /** The node with the controller and the shard coordinator. */
+    CONTROLLER,
+    /** Kills all nodes together. */
+    ALL
+  }
+
+  /**
+   * The arguments of the demo.
+   *
+   * @param main the class that starts a node
+   */
   record Plan(
       List<Path> files,
       int nodes,
       int partitions,
       Acks acks,
-      DemoCommand.Fault fault,
-      boolean watch) {}
+      Fault fault,
+      boolean watch,
+      Class<?> main) {}
 
   private final Plan plan;
   private final Path dir;
@@ -90,7 +106,7 @@ final class Demo {
     ledger = new DemoLedger(records, plan.partitions());
     nodes =
         new NodeProcesses(
-            dir, plan.nodes(), new NodeProcesses.Launch(Main.class, Demo::jvmOptionsOf));
+            dir, plan.nodes(), new NodeProcesses.Launch(plan.main(), Demo::jvmOptionsOf));
     if (plan.watch()) {
       nodes.withHttp();
     }
@@ -304,7 +320,7 @@ final class Demo {
 
   private int victim() throws Exception {
     TopicDescription topic = await(client.describeTopic(TOPIC));
-    if (plan.fault() == DemoCommand.Fault.CONTROLLER) {
+    if (plan.fault() == Fault.CONTROLLER) {
       return topic.controllerId();
     }
     Map<Integer, Integer> led = new HashMap<>();

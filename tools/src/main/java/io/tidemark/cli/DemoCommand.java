@@ -1,5 +1,6 @@
 package io.tidemark.cli;
 
+import io.tidemark.cli.Demo.Fault;
 import io.tidemark.cli.local.AcksOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "demo",
     mixinStandardHelpOptions = true,
-    version = Main.VERSION,
+    version = Version.TEXT,
     description = {
       "Starts nodes as processes on this machine, writes every line of the files as a record, kills"
           + " the node that leads most partitions with SIGKILL when half is acknowledged, restarts"
@@ -27,17 +28,6 @@ import picocli.CommandLine.Parameters;
           + " replicas are the same."
     })
 final class DemoCommand implements Callable<Integer> {
-
-  /** How much is lost in the middle. */
-  enum Fault {
-    NONE,
-    /** The node that leads most partitions. */
-    BUSIEST,
-    /** The node with the controller and the shard coordinator. */
-    CONTROLLER,
-    /** Kills all nodes together. */
-    ALL
-  }
 
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
 
@@ -111,7 +101,13 @@ final class DemoCommand implements Callable<Integer> {
     Demo demo =
         new Demo(
             new Demo.Plan(
-                input, nodes, partitions, AcksOption.parse(acks, this::wrong), fault(), watch),
+                input,
+                nodes,
+                partitions,
+                AcksOption.parse(acks, this::wrong),
+                fault(),
+                watch,
+                spec.root().userObject().getClass()),
             dir);
     DemoResult result = demo.run();
     result.print(System.out);
@@ -125,7 +121,7 @@ final class DemoCommand implements Callable<Integer> {
     int given = spec.commandLine().getParseResult().matchedArgs().size();
     check(given == (json ? 2 : 1), "--entities allows only --json; see bench entities-failover");
     String bench = "bench entities-failover --by both --accounts 1000 --rate 1000";
-    return Main.execute((bench + (json ? " --json" : "")).split(" "));
+    return spec.root().commandLine().execute((bench + (json ? " --json" : "")).split(" "));
   }
 
   private Fault fault() {

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "log",
     mixinStandardHelpOptions = true,
-    version = Main.VERSION,
+    version = Version.TEXT,
     description = {
       "Looks into storage directories, also copies and ones in use. It does not change them.",
       "Exit code 1 when something is damaged, 2 when the command line is wrong."
@@ -63,7 +63,7 @@ final class LogCommand implements Runnable {
     @Option(names = "--json", description = "Tells everything as lines of JSON.")
     private boolean json;
 
-    private int run(LogRun.Task task, LogRun.Range range) throws Exception {
+    private int run(LogOutput.Task task, LogOutput.Range range) throws Exception {
       for (Path directory : directories) {
         check(Files.exists(directory), directory + ": no such directory");
         check(Files.isDirectory(directory), directory + ": not a directory");
@@ -99,7 +99,7 @@ final class LogCommand implements Runnable {
   @Command(
       name = "list",
       mixinStandardHelpOptions = true,
-      version = Main.VERSION,
+      version = Version.TEXT,
       description =
           "Lists persistence ids with their sequence numbers, offsets, leader epoch and size.")
   static final class ListLogs implements Callable<Integer> {
@@ -107,14 +107,14 @@ final class LogCommand implements Runnable {
 
     @Override
     public Integer call() throws Exception {
-      return selection.run(LogRun.Task.LIST, LogRun.Range.ALL);
+      return selection.run(LogOutput.Task.LIST, LogOutput.Range.ALL);
     }
   }
 
   @Command(
       name = "verify",
       mixinStandardHelpOptions = true,
-      version = Main.VERSION,
+      version = Version.TEXT,
       description =
           "Reads everything and checks every checksum, the order of entries and segments, the"
               + " marks, the record batches and the snapshots.")
@@ -123,14 +123,14 @@ final class LogCommand implements Runnable {
 
     @Override
     public Integer call() throws Exception {
-      return selection.run(LogRun.Task.VERIFY, LogRun.Range.ALL);
+      return selection.run(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
     }
   }
 
   @Command(
       name = "dump",
       mixinStandardHelpOptions = true,
-      version = Main.VERSION,
+      version = Version.TEXT,
       description = "Prints snapshots, entries, record batches and leader epochs.")
   static final class DumpLogs implements Callable<Integer> {
     @Mixin private Selection selection;
@@ -161,7 +161,7 @@ final class LogCommand implements Runnable {
       selection.check(first <= last, "--from-offset " + first + " is above --to-offset " + last);
       boolean byOffset = fromOffset != null || toOffset != null;
       return selection.run(
-          LogRun.Task.DUMP, new LogRun.Range(from, to, byOffset, first, last, records));
+          LogOutput.Task.DUMP, new LogOutput.Range(from, to, byOffset, first, last, records));
     }
   }
 }

@@ -78,7 +78,7 @@ final class LogJson implements LogOutput {
   }
 
   @Override
-  public void entry(FoundEntry it, List<RecordBatch> batches, LogRun.Range range) {
+  public void entry(FoundEntry it, List<RecordBatch> batches, LogOutput.Range range) {
     Map<String, Object> fields = line("entry");
     fields.put("persistenceId", persistenceId);
     fields.put("sequenceNr", it.sequenceNr());
@@ -96,7 +96,7 @@ final class LogJson implements LogOutput {
     print(fields);
   }
 
-  private static Map<String, Object> batch(RecordBatch it, LogRun.Range range) {
+  private static Map<String, Object> batch(RecordBatch it, LogOutput.Range range) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("baseOffset", it.baseOffset());
     fields.put("lastOffset", it.lastOffset());
@@ -152,7 +152,7 @@ final class LogJson implements LogOutput {
   }
 
   @Override
-  public void report(LogReport it, LogRun.Task task) {
+  public void report(LogReport it, LogOutput.Task task) {
     Map<String, Object> fields = line("log");
     fields.put("directory", directory);
     fields.put("persistenceId", it.persistenceId());
@@ -186,7 +186,7 @@ final class LogJson implements LogOutput {
   }
 
   @Override
-  public void total(LogRun.Total total) {
+  public void total(LogOutput.Total total) {
     Map<String, Object> fields = line("total");
     fields.put("logs", total.logs());
     fields.put("entries", total.entries());

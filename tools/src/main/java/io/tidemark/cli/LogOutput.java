@@ -3,12 +3,47 @@ package io.tidemark.cli;
 import io.tidemark.inspect.FoundEntry;
 import io.tidemark.inspect.FoundSnapshot;
 import io.tidemark.inspect.LogReport;
+import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.util.List;
 import java.util.Map;
 
 /** How the log tools tell what they find, in this order for each directory. */
 interface LogOutput {
+  /** What is wanted. */
+  enum Task {
+    LIST,
+    DUMP,
+    VERIFY
+  }
+
+  /**
+   * Which entries of a dump.
+   *
+   * @param byOffset whether only entries with batches in the range of offsets are wanted
+   * @param records whether the records in the batches are wanted
+   */
+  record Range(
+      long from, long to, boolean byOffset, long fromOffset, long toOffset, boolean records) {
+    static final Range ALL = new Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, false);
+
+    boolean touches(RecordBatch batch) {
+      return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
+    }
+
+    /** The batch's records that are wanted. */
+    List<Record> recordsOf(RecordBatch batch) {
+      return batch.records().stream()
+          .filter(it -> it.offset() >= fromOffset && it.offset() <= toOffset)
+          .toList();
+    }
+  }
+
+  /**
+   * The amount that was checked: persistence ids, entries, bytes of segments, in how many
+   * nanoseconds.
+   */
+  record Total(int logs, long entries, long bytes, long nanos, int damages) {}
 
   /** A directory and whose it is; {@code use} says whether it may change meanwhile. */
   void directory(String path, Map<String, Object> identity, String use, PartitionNames names);
@@ -22,14 +57,14 @@ interface LogOutput {
    * @param batches those of the entry's that were asked for
    * @param range whether their records are wanted too, and which
    */
-  void entry(FoundEntry entry, List<RecordBatch> batches, LogRun.Range range);
+  void entry(FoundEntry entry, List<RecordBatch> batches, Range range);
 
   /** The result of this task for a persistence id. */
-  void report(LogReport report, LogRun.Task task);
+  void report(LogReport report, Task task);
 
   /** A directory, or a folder of one, that cannot be read as a whole. */
   void unreadable(String path, String why);
 
   /** The sum of what was checked. */
-  void total(LogRun.Total total);
+  void total(Total total);
 }

@@ -1,11 +1,13 @@
 package io.tidemark.cli;
 
+import io.tidemark.cli.LogOutput.Range;
+import io.tidemark.cli.LogOutput.Task;
+import io.tidemark.cli.LogOutput.Total;
 import io.tidemark.cli.local.Progress;
 import io.tidemark.inspect.FoundEntry;
 import io.tidemark.inspect.FoundSnapshot;
 import io.tidemark.inspect.LogReport;
 import io.tidemark.inspect.StorageInspection;
-import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,41 +20,6 @@ import java.util.Set;
 /** One run of a log tool over directories; what is damaged in one does not end it. */
 final class LogRun {
   private static final long MIB = 1 << 20;
-
-  /** What is wanted. */
-  enum Task {
-    LIST,
-    DUMP,
-    VERIFY
-  }
-
-  /**
-   * Which entries of a dump.
-   *
-   * @param byOffset whether only entries with batches in the range of offsets are wanted
-   * @param records whether the records in the batches are wanted
-   */
-  record Range(
-      long from, long to, boolean byOffset, long fromOffset, long toOffset, boolean records) {
-    static final Range ALL = new Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, false);
-
-    private boolean touches(RecordBatch batch) {
-      return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
-    }
-
-    /** The batch's records that are wanted. */
-    List<Record> recordsOf(RecordBatch batch) {
-      return batch.records().stream()
-          .filter(it -> it.offset() >= fromOffset && it.offset() <= toOffset)
-          .toList();
-    }
-  }
-
-  /**
-   * The amount that was checked: persistence ids, entries, bytes of segments, in how many
-   * nanoseconds.
-   */
-  record Total(int logs, long entries, long bytes, long nanos, int damages) {}
 
   private final Task task;
   private final Range range;
@@ -91,7 +58,7 @@ final class LogRun {
         over(directory);
       } catch (IOException e) {
         damages++;
-        out.unreadable(directory.toString(), Main.messageOf(e));
+        out.unreadable(directory.toString(), FailureText.of(e));
       }
     }
     progress.end();

@@ -66,7 +66,7 @@ final class LogText implements LogOutput {
   }
 
   @Override
-  public void entry(FoundEntry it, List<RecordBatch> batches, LogRun.Range range) {
+  public void entry(FoundEntry it, List<RecordBatch> batches, LogOutput.Range range) {
     String what =
         it.event().isEmpty()
             ? "event of serializer " + it.serializerId() + " manifest " + quoted(it.manifest())
@@ -117,7 +117,7 @@ final class LogText implements LogOutput {
     }
   }
 
-  private void records(RecordBatch batch, LogRun.Range range) {
+  private void records(RecordBatch batch, LogOutput.Range range) {
     try {
       for (Record it : range.recordsOf(batch)) {
         StringBuilder headers = new StringBuilder();
@@ -142,10 +142,10 @@ final class LogText implements LogOutput {
   }
 
   @Override
-  public void report(LogReport it, LogRun.Task task) {
-    if (task == LogRun.Task.LIST) {
+  public void report(LogReport it, LogOutput.Task task) {
+    if (task == LogOutput.Task.LIST) {
       row(it);
-    } else if (task == LogRun.Task.DUMP) {
+    } else if (task == LogOutput.Task.DUMP) {
       it.offsets().ifPresent(this::epochs);
     }
     if (it.unfinished() > 0) {
@@ -231,7 +231,7 @@ final class LogText implements LogOutput {
   }
 
   @Override
-  public void total(LogRun.Total total) {
+  public void total(LogOutput.Total total) {
     double seconds = total.nanos() / 1e9;
     out.printf(
         Locale.ROOT,

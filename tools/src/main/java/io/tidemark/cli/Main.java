@@ -1,9 +1,5 @@
 package io.tidemark.cli;
 
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -12,7 +8,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "tidemark",
     mixinStandardHelpOptions = true,
-    version = Main.VERSION,
+    version = Version.TEXT,
     description = "A replicated, partitioned, durable log that lives inside an Akka application.",
     footer =
         "%nbin/tidemark simulate --help: whole clusters in virtual time, with all their faults."
@@ -26,7 +22,6 @@ import picocli.CommandLine.Command;
       CommandLine.HelpCommand.class
     })
 public final class Main implements Runnable {
-  static final String VERSION = "Tidemark 0.1.0";
 
   /** Reports a wrong command line. */
   static final int USAGE = 2;
@@ -70,34 +65,8 @@ public final class Main implements Runnable {
 
   private static int failed(Exception e, CommandLine line, CommandLine.ParseResult parsed) {
     String command = line.getCommandSpec().qualifiedName();
-    System.err.println(command + ": " + oneLine(messageOf(e)));
+    System.err.println(command + ": " + oneLine(FailureText.of(e)));
     return 1;
-  }
-
-  /** The innermost cause says most. */
-  static String messageOf(Throwable failure) {
-    Throwable cause = failure;
-    while (cause.getCause() != null
-        && cause.getMessage() != null
-        && cause.getMessage().startsWith(cause.getCause().getClass().getName())) {
-      cause = cause.getCause();
-    }
-    if (cause instanceof FileSystemException file) {
-      return file.getFile() + ": " + reasonOf(file);
-    }
-    return cause.getMessage() == null ? cause.toString() : cause.getMessage();
-  }
-
-  /** The message of such an exception is often the file's name alone. */
-  private static String reasonOf(FileSystemException failure) {
-    if (failure instanceof NoSuchFileException) {
-      return "no such file or directory";
-    } else if (failure instanceof AccessDeniedException) {
-      return "permission denied";
-    } else if (failure instanceof FileAlreadyExistsException) {
-      return "exists, and is not a directory";
-    }
-    return failure.getReason() == null ? failure.toString() : failure.getReason();
   }
 
   private static String oneLine(String message) {

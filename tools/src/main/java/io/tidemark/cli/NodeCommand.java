@@ -36,7 +36,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "node",
     mixinStandardHelpOptions = true,
-    version = Main.VERSION,
+    version = Version.TEXT,
     description = {
       "Runs one node in the foreground. It ends in order on SIGTERM: its leaderships are handed"
           + " over first.",

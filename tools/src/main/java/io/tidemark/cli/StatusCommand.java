@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
-    version = Main.VERSION,
+    version = Version.TEXT,
     description = {
       "Says whether a cluster is healthy, what is wrong, and what to do.",
       "Exit code 0: healthy. 1: not healthy. 2: wrong arguments. 3: the node gives no status."

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogRunTest {
-  private static final LogRun.Range WITH_RECORDS =
-      new LogRun.Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, true);
+  private static final LogOutput.Range WITH_RECORDS =
+      new LogOutput.Range(1, Long.MAX_VALUE, false, 0, Long.MAX_VALUE, true);
 
   @TempDir static Path written;
   @TempDir Path parent;
@@ -50,7 +50,7 @@ class LogRunTest {
     }
   }
 
-  private String run(LogRun.Task task, LogRun.Range range, boolean json, String... ids)
+  private String run(LogOutput.Task task, LogOutput.Range range, boolean json, String... ids)
       throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
@@ -65,11 +65,12 @@ class LogRunTest {
     return output.substring(IDENTITY.length());
   }
 
-  private String text(LogRun.Task task, LogRun.Range range, String... ids) throws IOException {
+  private String text(LogOutput.Task task, LogOutput.Range range, String... ids)
+      throws IOException {
     return run(task, range, false, ids);
   }
 
-  private List<JsonNode> json(LogRun.Task task, LogRun.Range range, String... ids)
+  private List<JsonNode> json(LogOutput.Task task, LogOutput.Range range, String... ids)
       throws IOException {
     List<JsonNode> lines = new ArrayList<>();
     for (String line : run(task, range, true, ids).lines().toList()) {
@@ -101,7 +102,7 @@ sequence numbers      offsets                epoch    entries snapshots        b
 1..3                  -                          -          3         1        65536  "cart|\\u{1b}[2J"
 1..4                  0..2                       4          4         1        65536  "orders-0@1"
 """,
-        afterIdentity(text(LogRun.Task.LIST, LogRun.Range.ALL)));
+        afterIdentity(text(LogOutput.Task.LIST, LogOutput.Range.ALL)));
     assertTrue(sound);
     assertEquals("", errors.toString());
   }
@@ -129,7 +130,7 @@ leader-epoch-checkpoint
 0 0
 4 2
 """,
-        afterIdentity(text(LogRun.Task.DUMP, WITH_RECORDS, StoredLogs.REPLICATED)));
+        afterIdentity(text(LogOutput.Task.DUMP, WITH_RECORDS, StoredLogs.REPLICATED)));
   }
 
   @Test
@@ -143,22 +144,22 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 2 at TIME in 0000000000000000001.seg:160 event of serializer 20 manifest "", 4 bytes
 3 at TIME in 0000000000000000001.seg:256 event of serializer 20 manifest "", 5 bytes
 """,
-        afterIdentity(text(LogRun.Task.DUMP, WITH_RECORDS, StoredLogs.ORDINARY)));
+        afterIdentity(text(LogOutput.Task.DUMP, WITH_RECORDS, StoredLogs.ORDINARY)));
   }
 
   @Test
   void a_dump_respects_a_range_of_sequence_numbers_or_offsets() throws IOException {
-    LogRun.Range second = new LogRun.Range(2, 3, false, 0, Long.MAX_VALUE, false);
-    LogRun.Range offsetOne = new LogRun.Range(1, Long.MAX_VALUE, true, 1, 1, true);
+    LogOutput.Range second = new LogOutput.Range(2, 3, false, 0, Long.MAX_VALUE, false);
+    LogOutput.Range offsetOne = new LogOutput.Range(1, Long.MAX_VALUE, true, 1, 1, true);
 
     assertEquals(
         List.of(2L, 3L),
-        json(LogRun.Task.DUMP, second, StoredLogs.REPLICATED).stream()
+        json(LogOutput.Task.DUMP, second, StoredLogs.REPLICATED).stream()
             .filter(it -> it.get("type").asText().equals("entry"))
             .map(it -> it.get("sequenceNr").asLong())
             .toList());
     List<JsonNode> entries =
-        json(LogRun.Task.DUMP, offsetOne).stream()
+        json(LogOutput.Task.DUMP, offsetOne).stream()
             .filter(it -> !it.get("type").asText().matches("directory|log"))
             .toList();
     assertEquals(1, entries.size(), entries::toString);
@@ -172,7 +173,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
   @Test
   void json_has_a_line_for_everything() throws IOException {
-    List<JsonNode> lines = json(LogRun.Task.DUMP, LogRun.Range.ALL);
+    List<JsonNode> lines = json(LogOutput.Task.DUMP, LogOutput.Range.ALL);
 
     assertEquals(
         "directory snapshot entry entry entry log snapshot entry entry entry entry log",
@@ -190,10 +191,10 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
 
   @Test
   void verify_reports_the_amount_read_and_the_speed() throws IOException {
-    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
 
     assertEquals(IDENTITY + "2 persistence ids, 7 entries, 0.1 MB in SECONDS: ok\n", printed);
-    JsonNode total = json(LogRun.Task.VERIFY, LogRun.Range.ALL).get(3);
+    JsonNode total = json(LogOutput.Task.VERIFY, LogOutput.Range.ALL).get(3);
     assertEquals("total", total.get("type").asText());
     assertEquals(131_072, total.get("bytes").asInt());
     assertEquals(0, total.get("damages").asInt());
@@ -204,7 +205,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
       throws IOException {
     flip(segment(), 260);
 
-    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
 
     assertFalse(sound);
     assertTrue(
@@ -214,7 +215,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
         printed);
     assertTrue(printed.contains("\"orders-0@1\": a broker replaces a replica's log"), printed);
     assertTrue(printed.endsWith(": 1 DAMAGED\n"), printed);
-    JsonNode log = json(LogRun.Task.LIST, LogRun.Range.ALL, StoredLogs.REPLICATED).get(1);
+    JsonNode log = json(LogOutput.Task.LIST, LogOutput.Range.ALL, StoredLogs.REPLICATED).get(1);
     assertEquals(1, log.get("highestSequenceNr").asInt());
     assertEquals(2, log.get("damages").get(0).get("sequenceNr").asInt());
     assertEquals(176, log.get("damages").get(0).get("position").asInt());
@@ -228,7 +229,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
     }
     Files.move(directory.resolve("journal/orders-0%401"), directory.resolve("journal/=lost"));
 
-    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
 
     assertFalse(sound);
     assertTrue(printed.contains("0000000000000000002-"), printed);
@@ -245,7 +246,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
     bytes[800] = 1;
     Files.write(segment(), bytes);
 
-    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
 
     assertTrue(sound, printed);
     assertTrue(printed.contains("bytes behind sequence number 4 are an unfinished write"), printed);
@@ -257,7 +258,7 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
     Path meta = directory.resolve("meta.properties");
     Files.writeString(meta, Files.readString(meta).replace("format.version=1", "format.version=2"));
 
-    String printed = text(LogRun.Task.VERIFY, LogRun.Range.ALL);
+    String printed = text(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
 
     assertFalse(sound);
     assertTrue(printed.contains("format version 2"), printed);

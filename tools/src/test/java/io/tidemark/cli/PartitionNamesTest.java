@@ -62,7 +62,8 @@ class PartitionNamesTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     LogOutput out = output.apply(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     Progress progress = new Progress(new PrintStream(OutputStream.nullOutputStream()), false);
-    new LogRun(LogRun.Task.LIST, LogRun.Range.ALL, List.of(), out, progress).over(List.of(dir));
+    new LogRun(LogOutput.Task.LIST, LogOutput.Range.ALL, List.of(), out, progress)
+        .over(List.of(dir));
     return bytes.toString(StandardCharsets.UTF_8);
   }
 }

@@ -4,8 +4,6 @@ import akka.actor.AbstractActorWithTimers;
 import akka.actor.ActorRef;
 import akka.actor.ActorSelection;
 import akka.actor.ActorSystem;
-import akka.actor.Address;
-import akka.actor.AddressFromURIString;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Props;
 import akka.cluster.sharding.ShardRegion;
@@ -62,7 +60,7 @@ public final class AccountLoad {
     this.system = system;
     this.regions =
         nodes.stream()
-            .map(node -> system.actorSelection(addressOf(system, node) + Accounts.REGION_PATH))
+            .map(node -> system.actorSelection(Addresses.of(system, node) + Accounts.REGION_PATH))
             .toList();
     this.pauseNanos = 1_000_000_000L * accounts / rate;
     this.accounts = new Account[accounts];
@@ -70,12 +68,6 @@ public final class AccountLoad {
     this.actor =
         ((ExtendedActorSystem) system)
             .systemActorOf(Props.create(Client.class, () -> new Client(this)), "account-load");
-  }
-
-  /** The address of another node of the system's cluster. */
-  static Address addressOf(ActorSystem system, String hostAndPort) {
-    String protocol = ((ExtendedActorSystem) system).provider().getDefaultAddress().protocol();
-    return AddressFromURIString.parse(protocol + "://" + system.name() + "@" + hostAndPort);
   }
 
   private static final class Client extends AbstractActorWithTimers {
@@ -220,7 +212,7 @@ public final class AccountLoad {
   /** Has a node listen to these others no more, or again. */
   public void network(String node, boolean cut, List<String> others) {
     system
-        .actorSelection(addressOf(system, node) + Accounts.NETWORK_PATH)
+        .actorSelection(Addresses.of(system, node) + Accounts.NETWORK_PATH)
         .tell((cut ? "cut " : "heal ") + String.join(" ", others), ActorRef.noSender());
   }
 }

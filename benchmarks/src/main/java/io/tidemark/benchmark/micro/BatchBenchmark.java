@@ -1,6 +1,8 @@
 package io.tidemark.benchmark.micro;
 
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.common.Compression;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
@@ -26,7 +28,7 @@ public class BatchBenchmark extends MicroBenchmark {
   public void build() {
     value = ByteBuffer.allocate(valueBytes);
     produced = Batches.produced(valueBytes);
-    stored = RecordBatches.stamp(produced, 1_000, 1);
+    stored = ParsedBatches.stampBuffer(produced, 1_000, 1);
   }
 
   /** With room for an eighth more than the batch before had, as producers begin one. */

@@ -1,5 +1,6 @@
 package io.tidemark.benchmark.micro;
 
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LeaderEpochs.Entry;
 import io.tidemark.log.LeaderEpochs.OffsetsForLeaderEpoch;

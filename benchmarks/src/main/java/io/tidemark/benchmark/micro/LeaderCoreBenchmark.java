@@ -1,5 +1,6 @@
 package io.tidemark.benchmark.micro;
 
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
@@ -8,8 +9,8 @@ import io.tidemark.log.LogState;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.ReplicaCore;
@@ -64,7 +65,7 @@ public class LeaderCoreBenchmark extends MicroBenchmark {
     Batches.append(builder, LONG_BATCH, ByteBuffer.allocate(1));
     ByteBuffer batch = builder.build(0, -1);
     while (longLog.endOffset() < LONG_LOG) {
-      ByteBuffer next = RecordBatches.stamp(batch, longLog.endOffset(), EPOCH);
+      ByteBuffer next = ParsedBatches.stampBuffer(batch, longLog.endOffset(), EPOCH);
       longLog = longLog.apply(new BatchesAppended(next, 0));
     }
     for (int i = 0; i < BATCHES; i++) {

@@ -1,5 +1,6 @@
 package io.tidemark.benchmark.micro;
 
+import io.tidemark.benchmark.jmh.MicroBenchmark;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogSerializer;

@@ -4,7 +4,6 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.kafka.group.Members;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
@@ -53,7 +52,7 @@ public final class GroupCalls {
     broker.await(Map.of(), IsolationLevel.READ_UNCOMMITTED, pause, nothing -> action.run());
   }
 
-  /** Ask it before a change of {@link Members} that the coordinator has not agreed to. */
+  /** Ask it before a change of {@code Members} that the coordinator has not agreed to. */
   public boolean mayRead(Caller caller, String groupId) {
     return broker.allows(caller, Access.group(Operation.READ, groupId));
   }

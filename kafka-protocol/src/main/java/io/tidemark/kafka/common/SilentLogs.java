@@ -1,11 +1,10 @@
 package io.tidemark.kafka.common;
 
-import io.tidemark.kafka.ConnectionLoop;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.slf4j.Logger;
 import org.slf4j.helpers.NOPLogger;
 
-/** Kafka's network code would log each bad connection. {@link ConnectionLoop} logs one a minute. */
+/** Kafka's network code would log each bad connection. {@code ConnectionLoop} logs one a minute. */
 public final class SilentLogs extends LogContext {
   @Override
   public Logger logger(Class<?> type) {

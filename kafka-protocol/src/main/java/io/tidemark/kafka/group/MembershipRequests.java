@@ -44,9 +44,6 @@ import org.apache.kafka.common.requests.SyncGroupResponse;
  * OpaqueMembers}.
  */
 public final class MembershipRequests {
-  static final String CONSUMERS = "consumer";
-
-  static final String LEADER = "tidemark";
 
   /** The longest wait for partitions that other members have to release first. */
   private static final long SETTLE_NANOS = 2_000_000_000L;
@@ -148,9 +145,9 @@ public final class MembershipRequests {
     reply.accept(
         new JoinGroupResponseData()
             .setGenerationId(generation)
-            .setProtocolType(CONSUMERS)
+            .setProtocolType(OpaqueMembers.CONSUMERS)
             .setProtocolName(protocol)
-            .setLeader(LEADER));
+            .setLeader(OpaqueMembers.LEADER));
   }
 
   private static JoinGroupResponseData failedToJoin(Errors error) {
@@ -192,7 +189,7 @@ public final class MembershipRequests {
             answer.accept(
                 new SyncGroupResponse(
                     new SyncGroupResponseData()
-                        .setProtocolType(CONSUMERS)
+                        .setProtocolType(OpaqueMembers.CONSUMERS)
                         .setProtocolName(request.data().protocolName())
                         .setAssignment(Subscription.encode(member.assigned()))));
           } else {

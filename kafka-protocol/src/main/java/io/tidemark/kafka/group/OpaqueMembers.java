@@ -35,6 +35,10 @@ import org.apache.kafka.common.requests.SyncGroupResponse;
  * All their state is at the coordinator.
  */
 final class OpaqueMembers {
+  static final String CONSUMERS = "consumer";
+
+  static final String LEADER = "tidemark";
+
   /** Kafka Streams is a consumer that assigns under this name. */
   private static final String STREAMS = "stream";
 
@@ -48,8 +52,7 @@ final class OpaqueMembers {
   }
 
   static boolean includes(JoinGroupRequestData data) {
-    return !data.protocolType().equals(MembershipRequests.CONSUMERS)
-        || data.protocols().find(STREAMS) != null;
+    return !data.protocolType().equals(CONSUMERS) || data.protocols().find(STREAMS) != null;
   }
 
   void join(JoinGroupRequest request, Client client, Consumer<AbstractResponse> answer) {
@@ -92,7 +95,7 @@ final class OpaqueMembers {
             .setProtocolName(joined.protocol());
     if (joined.skipAssignment()
         && !JoinGroupRequest.supportsSkippingAssignment(request.version())) {
-      return response.setLeader(MembershipRequests.LEADER);
+      return response.setLeader(LEADER);
     }
     joined
         .members()

@@ -1,11 +1,7 @@
 package io.tidemark.kafka.partition;
 
 import io.tidemark.broker.BrokerApi;
-import io.tidemark.common.IsolationLevel;
-import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
 import java.util.ArrayList;
@@ -15,9 +11,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -29,8 +23,6 @@ import org.apache.kafka.common.requests.FetchRequest;
  * their partitions each time.
  */
 public final class FetchRequests {
-  /** From this one on, clients hear of the leader and of truncated logs (KIP-595). */
-  private static final int LEADER_VERSION = 12;
 
   private final BrokerApi broker;
 
@@ -70,59 +62,10 @@ public final class FetchRequests {
     new FetchRound(broker, caller, request, fetches, done).run(failed);
   }
 
-  /**
-   * One partition's part of a request.
-   *
-   * @param response what becomes of it
-   */
-  record PartitionFetch(PartitionId id, FetchPartition asked, PartitionData response) {}
-
-  static IsolationLevel isolationOf(byte level) {
-    return level == 0 ? IsolationLevel.READ_UNCOMMITTED : IsolationLevel.READ_COMMITTED;
-  }
-
   private static PartitionData empty(int partition) {
     return new PartitionData()
         .setPartitionIndex(partition)
         .setHighWatermark(-1)
         .setRecords(MemoryRecords.EMPTY);
-  }
-
-  /** Puts what a replica has answered into the response. */
-  static void put(FetchResponse fetched, short version, PartitionData response) {
-    response
-        .setErrorCode(KafkaErrors.codeOf(fetched.error()))
-        .setHighWatermark(fetched.highWatermark())
-        .setLastStableOffset(fetched.lastStableOffset())
-        .setLogStartOffset(fetched.logStartOffset())
-        .setAbortedTransactions(
-            fetched.abortedTransactions().stream()
-                .map(
-                    it ->
-                        new FetchResponseData.AbortedTransaction()
-                            .setProducerId(it.producerId())
-                            .setFirstOffset(it.firstOffset()))
-                .toList())
-        .setPreferredReadReplica(fetched.preferredReadReplica())
-        .setRecords(
-            fetched.regions().isEmpty()
-                ? MemoryRecords.readableRecords(fetched.records())
-                : new RegionRecords(fetched.regions()));
-    if (version < LEADER_VERSION) {
-      return;
-    }
-    if (fetched.diverging() != null) {
-      response.setDivergingEpoch(
-          new EpochEndOffset()
-              .setEpoch(fetched.diverging().epoch())
-              .setEndOffset(fetched.diverging().endOffset()));
-    }
-    if (response.errorCode() != Errors.NONE.code()) {
-      CurrentLeader leader = fetched.currentLeader();
-      response.setCurrentLeader(
-          new LeaderIdAndEpoch()
-              .setLeaderId(leader.leaderId())
-              .setLeaderEpoch(leader.leaderEpoch()));
-    }
   }
 }

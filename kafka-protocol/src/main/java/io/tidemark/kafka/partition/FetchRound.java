@@ -2,7 +2,6 @@ package io.tidemark.kafka.partition;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.kafka.partition.FetchRequests.PartitionFetch;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
@@ -57,7 +56,7 @@ final class FetchRound {
     this.caller = caller;
     this.request = request.data();
     this.version = request.version();
-    this.isolation = FetchRequests.isolationOf(this.request.isolationLevel());
+    this.isolation = isolationOf(this.request.isolationLevel());
     this.fetches = fetches;
     this.done = done;
     this.maxBytes = Math.min(request.maxBytes(), MAX_RESPONSE_BYTES);
@@ -162,7 +161,7 @@ final class FetchRound {
             isolation,
             true),
         fetched -> {
-          FetchRequests.put(fetched, version, fetch.response());
+          fetch.put(fetched, version);
           found += fetched.sizeInBytes();
           hasNews |= isNews(fetch.response());
           then.run();
@@ -174,5 +173,9 @@ final class FetchRound {
     return response.errorCode() != Errors.NONE.code()
         || response.preferredReadReplica() >= 0
         || response.divergingEpoch().epoch() >= 0;
+  }
+
+  static IsolationLevel isolationOf(byte level) {
+    return level == 0 ? IsolationLevel.READ_UNCOMMITTED : IsolationLevel.READ_COMMITTED;
   }
 }

@@ -47,7 +47,7 @@ public final class ListOffsetsRequests {
           partition.setErrorCode(error.code());
           answers.answered();
         } else {
-          var isolation = FetchRequests.isolationOf(request.data().isolationLevel());
+          var isolation = FetchRound.isolationOf(request.data().isolationLevel());
           ask(
               caller,
               time ->

@@ -1,6 +1,6 @@
 package io.tidemark.management.status;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;

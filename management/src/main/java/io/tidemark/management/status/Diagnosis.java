@@ -1,6 +1,6 @@
 package io.tidemark.management.status;
 
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.management.status.ClusterView.State;
 import io.tidemark.management.status.Problem.Kind;
 import io.tidemark.metadata.Broker;

@@ -1,7 +1,6 @@
 package io.tidemark.management.watch;
 
 import akka.actor.typed.ActorSystem;
-import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import io.tidemark.broker.BrokerStatus;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** Makes this node's report when a node asks for it. It does no work in between. */
@@ -50,18 +48,13 @@ public final class NodeReporter implements Extension {
   private NodeReporter(ActorSystem<?> system) {
     this.system = system;
     this.node = Node.of(Tidemark.get(system).system());
-    this.disk = new DiskProbe(node.storage(), executorOf(system));
+    this.disk = new DiskProbe(node.storage(), ReportServer.executorOf(system));
     ReportServer.start(system, report::get);
   }
 
   /** Starts to answer other nodes at the first call. */
   public static NodeReporter get(ActorSystem<?> system) {
     return ID.apply(system);
-  }
-
-  /** Reports of large clusters take milliseconds, which the data path's threads do not have. */
-  static Executor executorOf(ActorSystem<?> system) {
-    return system.dispatchers().lookup(DispatcherSelector.blocking());
   }
 
   CompletionStage<NodeReport> report() {
@@ -85,7 +78,7 @@ public final class NodeReporter implements Extension {
                         groups,
                         (space, listed) ->
                             new NodeReport(system.uptime() * 1_000, status, space, listed, silent)),
-            executorOf(system));
+            ReportServer.executorOf(system));
   }
 
   /** A coordinator answers when its log is committed. While it cannot, its last answer counts. */

@@ -84,7 +84,7 @@ final class PeerReports implements NodeObserver {
     return CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
         .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS)
         .thenCombineAsync(
-            own.report(), (done, report) -> view(report), NodeReporter.executorOf(system));
+            own.report(), (done, report) -> view(report), ReportServer.executorOf(system));
   }
 
   /** A broker that was fenced and is in service again has survived the report of its end. */

@@ -5,6 +5,7 @@ import akka.actor.ActorSelection;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Props;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.Receive;
 import akka.pattern.Patterns;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -60,7 +61,7 @@ final class ReportServer extends AbstractActor {
   }
 
   static void start(ActorSystem<?> system, Supplier<CompletionStage<NodeReport>> reports) {
-    Executor executor = NodeReporter.executorOf(system);
+    Executor executor = executorOf(system);
     Supplier<CompletionStage<byte[]>> source =
         () -> reports.get().thenApplyAsync(ReportServer::encode, executor);
     ((ExtendedActorSystem) system.classicSystem())
@@ -109,8 +110,7 @@ final class ReportServer extends AbstractActor {
                     .formatted(system.address().protocol(), system.name(), address, NAME));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     return fetch(server, 0, bytes)
-        .thenApplyAsync(
-            ahead -> Peer.of(decode(bytes.toByteArray()), ahead), NodeReporter.executorOf(system));
+        .thenApplyAsync(ahead -> Peer.of(decode(bytes.toByteArray()), ahead), executorOf(system));
   }
 
   /** Returns how far the server's clock is ahead. */
@@ -142,5 +142,10 @@ final class ReportServer extends AbstractActor {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Reports of large clusters take milliseconds, which the data path's threads do not have. */
+  static Executor executorOf(ActorSystem<?> system) {
+    return system.dispatchers().lookup(DispatcherSelector.blocking());
   }
 }

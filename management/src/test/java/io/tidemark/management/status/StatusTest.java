@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.BrokerStatus;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.management.status.NodeReport.Disk;
 import io.tidemark.management.status.Peer.Contact;
 import io.tidemark.management.status.Problem.Kind;

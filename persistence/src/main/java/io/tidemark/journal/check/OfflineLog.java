@@ -7,6 +7,7 @@ import io.tidemark.journal.log.LogMarks;
 import io.tidemark.journal.log.LogRecovery;
 import io.tidemark.journal.segment.EntryCursor;
 import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.StoredEntry;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class OfflineLog {
   private record Pending(StoredEntry entry, Path file, long position) {}
 
   private final Path folder;
-  private final OfflineStorage.Visitor visitor;
+  private final EntryVisitor visitor;
   private final LongConsumer progress;
   private final List<Segment> segments = new ArrayList<>();
   private final List<Pending> pending = new ArrayList<>();
@@ -58,14 +59,14 @@ final class OfflineLog {
 
   private long badAt;
 
-  OfflineLog(Path folder, OfflineStorage.Visitor visitor, LongConsumer progress) {
+  OfflineLog(Path folder, EntryVisitor visitor, LongConsumer progress) {
     this.folder = folder;
     this.visitor = visitor;
     this.progress = progress;
   }
 
   static boolean isSegment(Path file) {
-    return file.getFileName().toString().endsWith(Segment.SUFFIX);
+    return file.getFileName().toString().endsWith(SegmentFiles.SUFFIX);
   }
 
   /**
@@ -161,7 +162,7 @@ final class OfflineLog {
     for (int i = 0; i < found.size(); i++) {
       Path file = found.get(i);
       if (i + 1 < found.size()
-          && Segment.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
+          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
         // The segment has only deleted entries. A crash left it behind, and the next start
         // removes it.
         continue;
@@ -176,7 +177,8 @@ final class OfflineLog {
       if (header.isEmpty()) {
         boolean newer = SegmentHeader.isNewer(bytes);
         String what = newer ? NEWER : "unreadable segment header";
-        return Optional.of(new Damage(file, 0, Math.max(1, Segment.firstSequenceNrIn(file)), what));
+        return Optional.of(
+            new Damage(file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), what));
       }
       segments.add(new Segment(files, file, header.get(), size));
     }

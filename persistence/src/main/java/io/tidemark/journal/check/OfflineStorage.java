@@ -5,8 +5,7 @@ import io.tidemark.journal.directory.DirectoryIdentity;
 import io.tidemark.journal.directory.DirectoryLock;
 import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.journal.files.FolderNames;
-import io.tidemark.journal.segment.Segment;
-import io.tidemark.journal.segment.StoredEntry;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.StoredSnapshot;
 import java.io.IOException;
@@ -38,15 +37,6 @@ public final class OfflineStorage {
     IN_USE,
     /** No process seems to hold its lock, but the last process did not close it. */
     NOT_CLOSED
-  }
-
-  /** Receives the entries of a log in order. */
-  @FunctionalInterface
-  public interface Visitor {
-    /**
-     * @param position position of the entry in the segment file, in bytes
-     */
-    void entry(StoredEntry entry, Path file, long position) throws IOException;
   }
 
   /** The kernel's list of file locks, one per line; the sixth word is device:device:inode. */
@@ -86,10 +76,6 @@ public final class OfflineStorage {
           path + ": not a storage directory, because it has no " + DirectoryIdentity.META);
     }
     return new OfflineStorage(path, DirectoryIdentity.read(path));
-  }
-
-  public Path path() {
-    return path;
   }
 
   /** The directory's ID, broker and cluster. */
@@ -147,7 +133,8 @@ public final class OfflineStorage {
   private static boolean holdsData(Path folder) {
     String[] names = folder.toFile().list();
     return names != null
-        && Stream.of(names).anyMatch(it -> it.endsWith(Segment.SUFFIX) || it.endsWith(".snap"));
+        && Stream.of(names)
+            .anyMatch(it -> it.endsWith(SegmentFiles.SUFFIX) || it.endsWith(".snap"));
   }
 
   /** Size of the ID's segment files in bytes, which is how much {@link #check} will read. */
@@ -183,7 +170,7 @@ public final class OfflineStorage {
    * @param visitor receives the entries up to the end or to the first damage
    * @param progress receives the number of bytes read since the last call
    */
-  public LogCheck check(String persistenceId, Visitor visitor, LongConsumer progress)
+  public LogCheck check(String persistenceId, EntryVisitor visitor, LongConsumer progress)
       throws IOException {
     OfflineLog log = new OfflineLog(journalFolder(persistenceId), visitor, progress);
     int looks = 0;

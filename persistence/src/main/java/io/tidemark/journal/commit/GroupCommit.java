@@ -1,11 +1,10 @@
 package io.tidemark.journal.commit;
 
 import io.tidemark.common.StorageMetrics;
-import io.tidemark.journal.commit.JournalWriter.Task;
 import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.journal.log.SegmentLog.UnflushedWrite;
 import io.tidemark.journal.log.SegmentLogs;
-import io.tidemark.journal.log.UnflushedWrite;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.WriteBuffers;
 import java.io.IOException;
@@ -15,11 +14,13 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
  * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
- * Not thread-safe: {@link JournalWriter} serializes the calls.
+ * Not thread-safe: {@code JournalWriter} serializes the calls.
  *
  * <p>With {@code each-commit}, a group that touches a single log flushes that log. In a larger
  * group, small writes also go into the write-ahead file, and one flush covers them all. Large
@@ -48,6 +49,28 @@ public final class GroupCommit {
 
   /** From this many bytes in a group on, a log is flushed by itself. */
   static final int LARGE = 128 * 1024;
+
+  /**
+   * Either a write (with entries) or an action that runs by itself (without entries).
+   *
+   * @param done completes with the result of the write or the action
+   */
+  public record Task(
+      List<AtomicEntries> entries,
+      long bytes,
+      Callable<?> action,
+      CompletableFuture<Object> done,
+      long deadlineNanos) {
+
+    boolean isSmall() {
+      return action == null && bytes < LARGE;
+    }
+
+    /** The persistence ID of all entries; null for an action. */
+    String persistenceId() {
+      return action == null ? entries.get(0).persistenceId() : null;
+    }
+  }
 
   private final SegmentLogs logs;
   private final WriteBuffers buffers;

@@ -1,5 +1,6 @@
 package io.tidemark.journal.commit;
 
+import io.tidemark.journal.commit.GroupCommit.Task;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
 import io.tidemark.journal.segment.AtomicEntries;
@@ -28,28 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class JournalWriter {
   private static final Logger LOG = LoggerFactory.getLogger(JournalWriter.class);
-
-  /**
-   * Either a write (with entries) or an action that runs by itself (without entries).
-   *
-   * @param done completes with the result of the write or the action
-   */
-  public record Task(
-      List<AtomicEntries> entries,
-      long bytes,
-      Callable<?> action,
-      CompletableFuture<Object> done,
-      long deadlineNanos) {
-
-    private boolean isSmall() {
-      return action == null && bytes < GroupCommit.LARGE;
-    }
-
-    /** The persistence ID of all entries; null for an action. */
-    private String persistenceId() {
-      return action == null ? entries.get(0).persistenceId() : null;
-    }
-  }
 
   /**
    * The tasks of one round.
@@ -156,19 +135,19 @@ public final class JournalWriter {
     } else {
       abandon(task, "the journal's queue is full (tidemark.storage.queue)");
     }
-    return task.done;
+    return task.done();
   }
 
   private boolean fits(Task task) {
     return queue.isEmpty()
-        || queuedEntries + task.entries.size() <= limits.entries()
-            && queuedBytes + task.bytes <= limits.bytes();
+        || queuedEntries + task.entries().size() <= limits.entries()
+            && queuedBytes + task.bytes() <= limits.bytes();
   }
 
   private void enqueue(Task task) {
     queue.add(task);
-    queuedEntries += task.entries.size();
-    queuedBytes += task.bytes;
+    queuedEntries += task.entries().size();
+    queuedBytes += task.bytes();
     notifyAll();
   }
 
@@ -176,7 +155,7 @@ public final class JournalWriter {
   public void expireHeld(long nowNanos) {
     List<Task> expired = new ArrayList<>();
     synchronized (this) {
-      while (!held.isEmpty() && held.peek().deadlineNanos - nowNanos <= 0) {
+      while (!held.isEmpty() && held.peek().deadlineNanos() - nowNanos <= 0) {
         expired.add(held.poll());
       }
     }
@@ -191,7 +170,7 @@ public final class JournalWriter {
 
   private void abandon(Task task, String why) {
     commit.recycle(task);
-    task.done.completeExceptionally(new WriteRefusedException("Write rejected: " + why));
+    task.done().completeExceptionally(new WriteRefusedException("Write rejected: " + why));
   }
 
   private void run() {
@@ -199,7 +178,7 @@ public final class JournalWriter {
       if (!round.small.isEmpty()) {
         commit(round.small);
       }
-      if (round.last != null && round.last.action != null) {
+      if (round.last != null && round.last.action() != null) {
         act(round.last);
       } else if (round.last != null) {
         commit(List.of(round.last));
@@ -216,7 +195,7 @@ public final class JournalWriter {
           "Group commit of {} writes failed, and it is unknown which of them are on disk; their persistent actors stop and must recover",
           writes.size(),
           e);
-      writes.forEach(it -> it.done.completeExceptionally(e));
+      writes.forEach(it -> it.done().completeExceptionally(e));
     }
   }
 
@@ -245,7 +224,7 @@ public final class JournalWriter {
     Set<String> waiting = new HashSet<>();
     for (Iterator<Task> inOrder = queue.iterator(); inOrder.hasNext(); ) {
       Task task = inOrder.next();
-      if (last != null && (last.action != null || task.action != null)) {
+      if (last != null && (last.action() != null || task.action() != null)) {
         break;
       }
       if (task.isSmall() && !waiting.contains(task.persistenceId())) {
@@ -258,17 +237,17 @@ public final class JournalWriter {
         last = task;
       }
       inOrder.remove();
-      queuedEntries -= task.entries.size();
-      queuedBytes -= task.bytes;
+      queuedEntries -= task.entries().size();
+      queuedBytes -= task.bytes();
     }
     return new Round(small, last);
   }
 
   private static void act(Task task) {
     try {
-      task.done.complete(task.action.call());
+      task.done().complete(task.action().call());
     } catch (Exception | Error e) {
-      task.done.completeExceptionally(e);
+      task.done().completeExceptionally(e);
     }
   }
 

@@ -20,6 +20,8 @@ import org.slf4j.LoggerFactory;
  * bytes that its segment has or has lost.
  */
 public final class Redo implements WriteAheadReader.Visitor {
+  static final String SETTLED = ".settled";
+
   private static final Logger LOG = LoggerFactory.getLogger(Redo.class);
 
   private final Path journal;
@@ -55,7 +57,7 @@ public final class Redo implements WriteAheadReader.Visitor {
     }
     for (Path writer : DurableFiles.list(ahead)) {
       for (Path file : DurableFiles.list(writer)) {
-        if (found.contains(file) || file.toString().endsWith(WriteAhead.SETTLED)) {
+        if (found.contains(file) || file.toString().endsWith(SETTLED)) {
           Files.delete(file);
         }
       }

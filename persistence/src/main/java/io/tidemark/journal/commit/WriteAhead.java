@@ -5,7 +5,7 @@ import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LostWrites;
 import io.tidemark.journal.log.SegmentLog;
-import io.tidemark.journal.log.UnflushedWrite;
+import io.tidemark.journal.log.SegmentLog.UnflushedWrite;
 import io.tidemark.journal.segment.EntryEncoder;
 import io.tidemark.journal.segment.EntryFormat;
 import io.tidemark.journal.segment.Segment;
@@ -44,8 +44,6 @@ public final class WriteAhead implements LostWrites {
 
   /** How many files failed logs may keep in use before the other logs get no new file. */
   private static final int HELD_BACK = 8;
-
-  static final String SETTLED = ".settled";
 
   private final Path folder;
   private final long capacity;
@@ -232,7 +230,7 @@ public final class WriteAhead implements LostWrites {
 
   /** Returns null when the rename fails. */
   private Path rename(Segment file) {
-    Path settled = file.file.resolveSibling(file.file.getFileName() + SETTLED);
+    Path settled = file.file.resolveSibling(file.file.getFileName() + Redo.SETTLED);
     try {
       Files.move(file.file, settled, StandardCopyOption.ATOMIC_MOVE);
       files.forget(file.file);

@@ -5,6 +5,7 @@ import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.segment.EntryCursor;
 import io.tidemark.journal.segment.EntryFormat;
 import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.StoredEntry;
 import java.io.IOException;
@@ -77,7 +78,7 @@ public final class WriteAheadReader {
     for (Path writer : DurableFiles.list(ahead)) {
       files.addAll(DurableFiles.list(writer));
     }
-    files.removeIf(it -> !it.toString().endsWith(Segment.SUFFIX));
+    files.removeIf(it -> !it.toString().endsWith(SegmentFiles.SUFFIX));
     files.sort(Comparator.comparing(Path::toString));
     return files;
   }

@@ -1,7 +1,7 @@
 package io.tidemark.journal.directory;
 
 import io.tidemark.journal.files.DurableFiles;
-import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -120,7 +120,7 @@ public final class DiskSpace {
   private void fill() {
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
       for (long at = channel.size(); at < reserved; at += MIB) {
-        Segment.writeZeros(channel, at, Math.min(reserved, at + MIB));
+        SegmentFiles.writeZeros(channel, at, Math.min(reserved, at + MIB));
         channel.force(true);
       }
     } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.tidemark.journal.log;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
  * The files of a log, opened at the first use and again after a failure. Guarded by both locks of
@@ -10,7 +11,7 @@ import java.nio.file.Path;
 final class LogFiles {
   private final String persistenceId;
   private final Path folder;
-  private final SegmentLogs segmentLogs;
+  private final LogContext context;
   private final LogRepair repair;
 
   /** Null until the files are open. */
@@ -18,11 +19,11 @@ final class LogFiles {
 
   private long cutBytes;
 
-  LogFiles(String persistenceId, Path folder, SegmentLogs segmentLogs) {
+  LogFiles(String persistenceId, Path folder, LogContext context) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.segmentLogs = segmentLogs;
-    this.repair = new LogRepair(persistenceId, folder, segmentLogs);
+    this.context = context;
+    this.repair = new LogRepair(persistenceId, folder, context);
   }
 
   /** Null until the files are open. */
@@ -36,20 +37,20 @@ final class LogFiles {
   }
 
   /** Recovers the files and flushes what is valid. */
-  void open(LogEnd end, Checkpoints checkpoints) throws IOException {
+  void open(LogEnd end, Consumer<LogMarks> opened) throws IOException {
     long began = System.nanoTime();
     LogRecovery.Recovered recovered =
         segments == null ? repair.open() : repair.reopen(end.known(), end.settled());
-    segmentLogs.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
+    context.metrics().recovered(persistenceId, System.nanoTime() - began, recovered.scanned());
     cutBytes += recovered.cut();
-    checkpoints.opened(recovered.marks());
+    opened.accept(recovered.marks());
     end.found(recovered.highest());
     // The order matters: a reader that sees the log open, or its new end, must also see its
     // segments.
     if (segments == null) {
       end.acknowledgeOnly(recovered.highest());
     }
-    forget(new SegmentChain(persistenceId, folder, segmentLogs, recovered.segments()));
+    forget(new SegmentChain(persistenceId, folder, context, recovered.segments()));
     end.acknowledgeOnly(recovered.highest());
   }
 
@@ -60,7 +61,7 @@ final class LogFiles {
 
   private void forget(SegmentChain next) {
     if (segments != null) {
-      segmentLogs.metrics().segments(-segments.all().size());
+      context.metrics().segments(-segments.all().size());
     }
     segments = next;
   }

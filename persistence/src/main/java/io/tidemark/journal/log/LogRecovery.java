@@ -5,6 +5,7 @@ import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.segment.EntryCursor;
 import io.tidemark.journal.segment.IndexFile;
 import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -154,7 +155,7 @@ public final class LogRecovery {
     }
     for (Path file : all) {
       String name = file.getFileName().toString();
-      if (name.endsWith(Segment.SUFFIX)) {
+      if (name.endsWith(SegmentFiles.SUFFIX)) {
         found.add(file);
       } else if (name.endsWith(".next")) {
         // The thread that creates a spare segment may delete it at any time after a failure.
@@ -163,7 +164,7 @@ public final class LogRecovery {
     }
     for (int i = 0; i < found.size(); i++) {
       if (i + 1 < found.size()
-          && Segment.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
+          && SegmentFiles.firstSequenceNrIn(found.get(i + 1)) - 1 <= marks.deleted()) {
         removeDeleted(found.get(i));
       } else {
         segments.add(openSegment(found.get(i)));
@@ -177,7 +178,7 @@ public final class LogRecovery {
    */
   private static void removeDeleted(Path segment) throws IOException {
     Files.deleteIfExists(segment);
-    Files.deleteIfExists(IndexFile.of(segment));
+    Files.deleteIfExists(SegmentFiles.indexOf(segment));
   }
 
   private Segment openSegment(Path file) throws IOException {
@@ -191,7 +192,7 @@ public final class LogRecovery {
     SegmentHeader header = SegmentHeader.of(file, bytes, size).orElse(null);
     if (header == null) {
       throw damage(
-          file, 0, Math.max(1, Segment.firstSequenceNrIn(file)), "unreadable segment header");
+          file, 0, Math.max(1, SegmentFiles.firstSequenceNrIn(file)), "unreadable segment header");
     }
     Segment segment = new Segment(files, file, header, Math.max(size, SegmentHeader.SIZE));
     if (!header.encode().equals(bytes)) {
@@ -256,7 +257,7 @@ public final class LogRecovery {
       }
     }
     if (segment.endsAt(goodEnd)) {
-      overtaken.add(IndexFile.of(segment.file));
+      overtaken.add(SegmentFiles.indexOf(segment.file));
     }
     scanned += cursor.position() - began;
   }

@@ -17,15 +17,15 @@ final class LogRepair {
 
   private final String persistenceId;
   private final Path folder;
-  private final SegmentLogs segmentLogs;
+  private final LogContext context;
 
   /** The last reported damage, so that repeated attempts do not log it again. */
   private String reported = "";
 
-  LogRepair(String persistenceId, Path folder, SegmentLogs segmentLogs) {
+  LogRepair(String persistenceId, Path folder, LogContext context) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.segmentLogs = segmentLogs;
+    this.context = context;
   }
 
   /** Opens the log for the first time in this process. */
@@ -50,7 +50,7 @@ final class LogRepair {
         // The folder may have been created for a write that failed before the flush.
         DurableFiles.forceEntryOf(folder);
       }
-      segmentLogs.replayLost(folder);
+      context.replayLost(folder);
       LogRecovery.Recovered recovered = recover(known, settled);
       Manifest.trust(folder);
       return recovered;
@@ -63,7 +63,7 @@ final class LogRepair {
   }
 
   private LogRecovery.Recovered recover(long known, long settled) throws IOException {
-    OpenFiles files = segmentLogs.files();
+    OpenFiles files = context.files();
     return files.opening(() -> LogRecovery.recover(persistenceId, folder, files, known, settled));
   }
 

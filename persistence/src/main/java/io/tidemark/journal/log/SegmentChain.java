@@ -28,7 +28,7 @@ final class SegmentChain {
 
   private final String persistenceId;
   private final Path folder;
-  private final SegmentLogs segmentLogs;
+  private final LogContext context;
   private final NavigableMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
   private final Set<Segment> unforced = new LinkedHashSet<>();
   private final SpareSegment spare;
@@ -40,19 +40,18 @@ final class SegmentChain {
   /** The last segment, cached because each write needs it. */
   private volatile Segment last;
 
-  SegmentChain(
-      String persistenceId, Path folder, SegmentLogs segmentLogs, List<Segment> recovered) {
+  SegmentChain(String persistenceId, Path folder, LogContext context, List<Segment> recovered) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.segmentLogs = segmentLogs;
-    this.spare = new SpareSegment(folder, segmentLogs.background());
-    this.names = new UnflushedDirectoryEntries(folder, segmentLogs);
+    this.context = context;
+    this.spare = new SpareSegment(folder, context.background());
+    this.names = new UnflushedDirectoryEntries(folder, context);
     recovered.forEach(
         it -> {
           segments.put(it.header.firstSequenceNr(), it);
           last = it;
         });
-    segmentLogs.metrics().segments(segments.size());
+    context.metrics().segments(segments.size());
   }
 
   /** The segments by first sequence number. They may be read while the map changes. */
@@ -66,25 +65,20 @@ final class SegmentChain {
   }
 
   /**
-   * Appends the entries in the page cache. A new segment is durable when its first entries and its
-   * {@link #names} are flushed.
-   *
-   * @param log the log of these segments
-   * @param zeroAhead see {@link SegmentLog#append}
+   * Seals the entries, and returns the segment to which the caller must append them. A new segment
+   * is durable when its first entries and its {@link #names} are flushed.
    */
-  UnflushedWrite append(SegmentLog log, AtomicEntries write, boolean zeroAhead) throws IOException {
-    LogEnd end = log.end();
-    Segment segment = segmentLogs.files().opening(() -> segmentFor(write.size(), end));
+  Segment prepareAppend(AtomicEntries write, LogEnd end) throws IOException {
+    Segment segment = context.files().opening(() -> segmentFor(write.size(), end));
     EntryFormat.seal(write.bytes(), segment.header.salt(), end.highest(), end.durable());
     unforced.add(segment);
     unforcedBytes += write.size();
-    long position = segment.append(write.bytes(), zeroAhead);
-    return new UnflushedWrite(log, segment, position, write.bytes(), write.lastSequenceNr());
+    return segment;
   }
 
   /** Returns a segment with enough space for the bytes. */
   private Segment segmentFor(int bytes, LogEnd end) throws IOException {
-    SegmentSizes sizes = segmentLogs.sizes();
+    SegmentSizes sizes = context.sizes();
     if (last != null && last.hasRoomFor(bytes)) {
       if (sizes.isLarge(last.header.capacity()) && last.end() > last.header.capacity() / 2) {
         spare.prepare(sizes.next(last.header.capacity()));
@@ -112,11 +106,11 @@ final class SegmentChain {
       }
     }
     SegmentHeader header = SegmentHeader.create(end.highest() + 1, end.durable(), capacity);
-    Segment next = Segment.create(segmentLogs.files(), folder, spare, header);
+    Segment next = Segment.create(context.files(), folder, spare, header);
     names.ofSegment();
     segments.put(next.header.firstSequenceNr(), next);
     last = next;
-    segmentLogs.metrics().segments(1);
+    context.metrics().segments(1);
     return next;
   }
 
@@ -129,7 +123,7 @@ final class SegmentChain {
     last.remove();
     DurableFiles.forceDirectory(folder);
     segments.remove(last.header.firstSequenceNr());
-    segmentLogs.metrics().segments(-1);
+    context.metrics().segments(-1);
   }
 
   /**
@@ -175,7 +169,7 @@ final class SegmentChain {
     }
     segments.remove(oldest.getKey());
     unforced.remove(oldest.getValue());
-    segmentLogs.metrics().segments(-1);
+    context.metrics().segments(-1);
     if (second == null) {
       last = null;
       spare.drop();

@@ -4,6 +4,7 @@ import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.Segment;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -16,9 +17,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * no lock.
  */
 public final class SegmentLog {
+  /**
+   * An atomic write that is in its segment in the page cache, but not flushed.
+   *
+   * @param position position of its entries in the segment
+   * @param bytes the sealed entries; the buffer is reused after the group commit
+   * @param lastSequenceNr sequence number of the last entry
+   */
+  public record UnflushedWrite(
+      SegmentLog log, Segment segment, long position, ByteBuffer bytes, long lastSequenceNr) {}
+
   public final String persistenceId;
   private final Path folder;
-  private final SegmentLogs segmentLogs;
   private final LogFiles files;
   private final LogFailure failure;
   private final LogEnd end = new LogEnd();
@@ -31,13 +41,12 @@ public final class SegmentLog {
 
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  SegmentLog(String persistenceId, Path folder, SegmentLogs segmentLogs) {
+  SegmentLog(String persistenceId, Path folder, LogContext context) {
     this.persistenceId = persistenceId;
     this.folder = folder;
-    this.segmentLogs = segmentLogs;
-    this.files = new LogFiles(persistenceId, folder, segmentLogs);
+    this.files = new LogFiles(persistenceId, folder, context);
     this.failure = new LogFailure(persistenceId, folder);
-    this.checkpoints = new Checkpoints(this, segmentLogs.files(), forcing);
+    this.checkpoints = new Checkpoints(this, context.files(), forcing);
   }
 
   /**
@@ -76,7 +85,7 @@ public final class SegmentLog {
   /** The caller must hold both locks. */
   private void openFiles() throws IOException {
     if (files.segments() == null || failure.needsRepair()) {
-      files.open(end, checkpoints);
+      files.open(end, checkpoints::opened);
       for (boolean removed = true; removed; ) {
         removed = checkpoints.removeDeleted();
       }
@@ -133,7 +142,10 @@ public final class SegmentLog {
 
   private UnflushedWrite place(AtomicEntries write, boolean zeroAhead) throws IOException {
     try {
-      UnflushedWrite placed = files.segments().append(this, write, zeroAhead);
+      Segment segment = files.segments().prepareAppend(write, end);
+      long position = segment.append(write.bytes(), zeroAhead);
+      UnflushedWrite placed =
+          new UnflushedWrite(this, segment, position, write.bytes(), write.lastSequenceNr());
       end.appended(write.lastSequenceNr());
       return placed;
     } catch (IOException | RuntimeException | Error e) {

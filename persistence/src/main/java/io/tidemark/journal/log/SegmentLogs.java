@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,17 +22,9 @@ public final class SegmentLogs implements EntrySource {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLogs.class);
 
   private final Path folder;
-  private final SegmentSizes sizes;
   private final OpenFiles files;
-  private final StorageMetrics metrics;
-  private final Executor background;
+  private final LogContext context;
   private final ConcurrentMap<String, SegmentLog> logs = new ConcurrentHashMap<>();
-  private final List<LostWrites> lostWrites = new CopyOnWriteArrayList<>();
-
-  /** Number of log folders created, and how many of them are flushed. */
-  private final AtomicLong foldersMade = new AtomicLong();
-
-  private long foldersForced;
 
   /**
    * @param background runs work that writers should not wait for
@@ -44,10 +34,8 @@ public final class SegmentLogs implements EntrySource {
       throws IOException {
     DurableFiles.createDirectory(folder);
     this.folder = folder;
-    this.sizes = sizes;
-    this.metrics = metrics;
-    this.background = background;
     this.files = new OpenFiles(openFiles);
+    this.context = new LogContext(folder, sizes, files, metrics, background);
   }
 
   /** Returns the log of the ID. Its files are opened at the first use. */
@@ -57,38 +45,17 @@ public final class SegmentLogs implements EntrySource {
   }
 
   private SegmentLog newLog(String persistenceId) {
-    return new SegmentLog(persistenceId, folder(persistenceId), this);
+    return new SegmentLog(persistenceId, folder(persistenceId), context);
   }
 
   /** Adds a source from which failed logs restore their entries. */
   public void addLostWrites(LostWrites files) {
-    lostWrites.add(files);
-  }
-
-  /** Restores lost entries of a failed log. */
-  void replayLost(Path log) throws IOException {
-    for (LostWrites each : lostWrites) {
-      each.replay(log, files);
-    }
+    context.addLostWrites(files);
   }
 
   /** The folder of the ID's files. It may not exist. */
   public Path folder(String persistenceId) {
     return folder.resolve(FolderNames.encode(persistenceId));
-  }
-
-  /** Returns the number of a newly created log folder, for {@link #forceFolder}. */
-  long folderMade() {
-    return foldersMade.incrementAndGet();
-  }
-
-  /** Flushes this folder and all that were created before it. */
-  synchronized void forceFolder(long number) throws IOException {
-    if (number > foldersForced) {
-      long upTo = foldersMade.get();
-      DurableFiles.forceDirectory(folder);
-      foldersForced = upTo;
-    }
   }
 
   /** Returns whether the ID's log has been used since the start. */
@@ -137,19 +104,6 @@ public final class SegmentLogs implements EntrySource {
 
   public OpenFiles files() {
     return files;
-  }
-
-  SegmentSizes sizes() {
-    return sizes;
-  }
-
-  StorageMetrics metrics() {
-    return metrics;
-  }
-
-  /** Runs work that writers should not wait for. */
-  Executor background() {
-    return background;
   }
 
   /**

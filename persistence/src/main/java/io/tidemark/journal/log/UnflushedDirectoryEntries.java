@@ -12,20 +12,20 @@ import java.nio.file.Path;
  */
 final class UnflushedDirectoryEntries {
   private final Path folder;
-  private final SegmentLogs segmentLogs;
+  private final LogContext context;
   private long given;
   private long forced;
 
   /** Number of this folder among all new folders; 0 if it is on disk. */
   private long folderNr;
 
-  UnflushedDirectoryEntries(Path folder, SegmentLogs segmentLogs) {
+  UnflushedDirectoryEntries(Path folder, LogContext context) {
     this.folder = folder;
-    this.segmentLogs = segmentLogs;
+    this.context = context;
   }
 
   synchronized void ofFolder() {
-    folderNr = segmentLogs.folderMade();
+    folderNr = context.folderMade();
   }
 
   synchronized void ofSegment() {
@@ -44,7 +44,7 @@ final class UnflushedDirectoryEntries {
       newFolder = folderNr;
     }
     if (newFolder > 0) {
-      segmentLogs.forceFolder(newFolder);
+      context.forceFolder(newFolder);
       // Not before: a power loss that took the folder would be taken for a lost log.
       Manifest.add(folder);
     }

@@ -17,7 +17,6 @@ import org.slf4j.LoggerFactory;
  * missing, old or damaged, reading the segment rebuilds it.
  */
 public final class IndexFile {
-  static final String SUFFIX = ".idx";
   private static final Logger LOG = LoggerFactory.getLogger(IndexFile.class);
   private static final int MAGIC = 0x544d4958;
   private static final int VERSION = 1;
@@ -26,12 +25,6 @@ public final class IndexFile {
   private static final int POINT = 16;
 
   private IndexFile() {}
-
-  public static Path of(Path segment) {
-    String name = segment.getFileName().toString();
-    return segment.resolveSibling(
-        name.substring(0, name.length() - Segment.SUFFIX.length()) + SUFFIX);
-  }
 
   /**
    * Writes the index without a flush. The checksum detects a file that a power loss has damaged. A
@@ -61,7 +54,7 @@ public final class IndexFile {
     bytes.position(FIXED);
     bytes.put(points).flip();
     bytes.putInt(CRC_AT, crc(bytes));
-    Path file = of(segment.file);
+    Path file = SegmentFiles.indexOf(segment.file);
     Path next = DurableFiles.next(file);
     try {
       try (FileChannel channel = DurableFiles.openOrCreate(next)) {
@@ -79,12 +72,14 @@ public final class IndexFile {
   public static void load(Segment segment) {
     ByteBuffer bytes;
     try {
-      bytes = ByteBuffer.wrap(Files.readAllBytes(of(segment.file)));
+      bytes = ByteBuffer.wrap(Files.readAllBytes(SegmentFiles.indexOf(segment.file)));
     } catch (NoSuchFileException e) {
       return;
     } catch (IOException e) {
       LOG.warn(
-          "Cannot read index {}; the segment is read instead: {}", of(segment.file), e.toString());
+          "Cannot read index {}; the segment is read instead: {}",
+          SegmentFiles.indexOf(segment.file),
+          e.toString());
       return;
     }
     if (bytes.limit() < FIXED

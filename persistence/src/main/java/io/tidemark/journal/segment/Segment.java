@@ -21,8 +21,6 @@ import java.util.Arrays;
  * <p>Writes are guarded by the log; any thread may read.
  */
 public class Segment implements FileRegion.Source {
-  public static final String SUFFIX = ".seg";
-  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 * 1024).asReadOnlyBuffer();
 
   private final OpenFiles files;
   public final Path file;
@@ -47,24 +45,6 @@ public class Segment implements FileRegion.Source {
     this.allocated = allocated;
   }
 
-  /**
-   * The file's name. Names sort like their sequence numbers. The salt makes every name unique. So a
-   * thread that still flushes or removes an old file cannot hit a new one with the same first
-   * entry.
-   */
-  static String fileName(long firstSequenceNr, int salt) {
-    return String.format("%019d-%08x%s", firstSequenceNr, salt, SUFFIX);
-  }
-
-  /** The first sequence number from the file's name; 0 for a foreign file. */
-  public static long firstSequenceNrIn(Path file) {
-    try {
-      return Long.parseLong(file.getFileName().toString().substring(0, 19));
-    } catch (IndexOutOfBoundsException | NumberFormatException e) {
-      return 0;
-    }
-  }
-
   /** Creates a segment. A power loss can remove it until the file and its folder are flushed. */
   public static Segment create(
       OpenFiles files, Path folder, SpareSegment spare, SegmentHeader header) throws IOException {
@@ -74,7 +54,7 @@ public class Segment implements FileRegion.Source {
       long allocated = spare.takeAs(next);
       try (FileChannel channel = DurableFiles.openOrCreate(next)) {
         if (allocated == 0) {
-          allocated = zero(channel, header.capacity());
+          allocated = SegmentFiles.zero(channel, header.capacity());
         }
         DurableFiles.writeFully(channel, header.encode(), 0);
       }
@@ -83,26 +63,6 @@ public class Segment implements FileRegion.Source {
     } catch (IOException e) {
       DurableFiles.discard(next, e);
       throw e;
-    }
-  }
-
-  /**
-   * Fills the file of a future segment with zeros, without a flush.
-   *
-   * @return the number of zeros
-   */
-  static long zero(FileChannel channel, long capacity) throws IOException {
-    long allocated = Math.min(capacity, SegmentSizes.step(capacity));
-    channel.truncate(0);
-    writeZeros(channel, 0, allocated);
-    return allocated;
-  }
-
-  public static void writeZeros(FileChannel channel, long from, long to) throws IOException {
-    for (long at = from; at < to; ) {
-      ByteBuffer zeros = ZEROS.duplicate();
-      zeros.limit((int) Math.min(zeros.capacity(), to - at));
-      at += channel.write(zeros, at);
     }
   }
 
@@ -144,7 +104,7 @@ public class Segment implements FileRegion.Source {
                 Math.min(
                     header.capacity(),
                     after + SegmentSizes.zerosBehind(sealed.remaining(), header.capacity()));
-            writeZeros(channel, after, target);
+            SegmentFiles.writeZeros(channel, after, target);
           }
           DurableFiles.writeFully(channel, sealed, start);
           allocated = target;
@@ -268,6 +228,6 @@ public class Segment implements FileRegion.Source {
   public void remove() throws IOException {
     Files.deleteIfExists(file);
     files.forget(file);
-    Files.deleteIfExists(IndexFile.of(file));
+    Files.deleteIfExists(SegmentFiles.indexOf(file));
   }
 }

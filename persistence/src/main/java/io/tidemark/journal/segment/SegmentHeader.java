@@ -33,7 +33,7 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
   }
 
   public String fileName() {
-    return Segment.fileName(firstSequenceNr, salt);
+    return SegmentFiles.fileName(firstSequenceNr, salt);
   }
 
   /** The last entry before this segment; 0 if there is none. */

@@ -52,7 +52,7 @@ public final class SpareSegment {
 
   private Long make(long capacity) {
     try (FileChannel channel = DurableFiles.openOrCreate(file)) {
-      long zeroed = Segment.zero(channel, capacity);
+      long zeroed = SegmentFiles.zero(channel, capacity);
       channel.force(true);
       return zeroed;
     } catch (IOException | RuntimeException | Error e) {

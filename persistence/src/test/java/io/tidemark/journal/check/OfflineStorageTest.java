@@ -12,7 +12,7 @@ import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LogFixture;
-import io.tidemark.journal.log.UnflushedWrite;
+import io.tidemark.journal.log.SegmentLog.UnflushedWrite;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.StoredSnapshot;
 import io.tidemark.record.NewerVersionException;

@@ -72,10 +72,10 @@ class ManyActiveIdsTest {
   }
 
   private void commitGroup(List<Integer> ids) {
-    List<JournalWriter.Task> tasks = new ArrayList<>();
+    List<GroupCommit.Task> tasks = new ArrayList<>();
     for (int id : ids) {
       AtomicEntries event = LogFixture.encoded("entity-" + id, ++written[id], "-".repeat(100));
-      tasks.add(new JournalWriter.Task(List.of(event), 0, null, new CompletableFuture<>(), 0));
+      tasks.add(new GroupCommit.Task(List.of(event), 0, null, new CompletableFuture<>(), 0));
     }
     commit.commit(tasks);
     tasks.forEach(it -> it.done().join());

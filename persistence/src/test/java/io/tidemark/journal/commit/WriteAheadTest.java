@@ -52,14 +52,14 @@ class WriteAheadTest {
             StorageMetrics.NONE);
   }
 
-  private JournalWriter.Task task(String id, long sequenceNr, String payload) {
-    return new JournalWriter.Task(
+  private GroupCommit.Task task(String id, long sequenceNr, String payload) {
+    return new GroupCommit.Task(
         List.of(fixture.entries(id, sequenceNr, payload)), 0, null, new CompletableFuture<>(), 0);
   }
 
-  private void commit(JournalWriter.Task... tasks) {
+  private void commit(GroupCommit.Task... tasks) {
     commit.commit(List.of(tasks));
-    for (JournalWriter.Task task : tasks) {
+    for (GroupCommit.Task task : tasks) {
       task.done().join();
     }
   }
@@ -87,7 +87,7 @@ class WriteAheadTest {
   }
 
   /** What the entries of log a tell of those before them. */
-  private List<Long> durableWhenWritten(JournalWriter.Task... next) throws IOException {
+  private List<Long> durableWhenWritten(GroupCommit.Task... next) throws IOException {
     commit(next);
     List<Long> durable = new ArrayList<>();
     fixture.log("a").read(1, entry -> durable.add(entry.durableSequenceNr()));
@@ -227,7 +227,7 @@ class WriteAheadTest {
   @Test
   void a_failed_log_recovers_lost_segment_data_from_the_write_ahead_file() throws IOException {
     commit(task("a", 1, "a1"), task("b", 1, "b1"));
-    JournalWriter.Task wrong = task("a", 2, "a2");
+    GroupCommit.Task wrong = task("a", 2, "a2");
     Path segment = fixture.segments("a").get(0);
     fixture.logs().files().close();
     Path movedAway = segment.resolveSibling("aside");
@@ -271,8 +271,8 @@ class WriteAheadTest {
 
   @Test
   void a_rejected_write_in_a_group_uses_up_its_sequence_number() throws IOException {
-    JournalWriter.Task rejected =
-        new JournalWriter.Task(
+    GroupCommit.Task rejected =
+        new GroupCommit.Task(
             List.of(new AtomicEntries("a", 1, 1, null)), 0, null, new CompletableFuture<>(), 0);
     commit(rejected, task("b", 1, "b1"));
     commit(task("a", 2, "a2"), task("b", 2, "b2"));

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.journal.files.QuietLogs;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
-import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -95,7 +95,7 @@ class DeletionTest {
   }
 
   private static long segments(SimulatedDisk disk) {
-    return disk.files().keySet().stream().filter(it -> it.endsWith(Segment.SUFFIX)).count();
+    return disk.files().keySet().stream().filter(it -> it.endsWith(SegmentFiles.SUFFIX)).count();
   }
 
   @Test
@@ -190,8 +190,8 @@ class DeletionTest {
     disk.faults(
         (op, path) -> {
           if (op == Op.WRITE
-              && Segment.firstSequenceNrIn(path) == 2
-              && path.toString().endsWith(Segment.SUFFIX)) {
+              && SegmentFiles.firstSequenceNrIn(path) == 2
+              && path.toString().endsWith(SegmentFiles.SUFFIX)) {
             throw new IOException("No space left on device");
           }
         });
@@ -201,7 +201,7 @@ class DeletionTest {
     boolean[] meanwhile = {false};
     disk.faults(
         (op, path) -> {
-          if (op == Op.DELETE && path.toString().endsWith(Segment.SUFFIX) && !meanwhile[0]) {
+          if (op == Op.DELETE && path.toString().endsWith(SegmentFiles.SUFFIX) && !meanwhile[0]) {
             meanwhile[0] = true;
             fixture.commit("a", 2, "two");
           }

@@ -4,7 +4,7 @@ import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.EntryEncoder;
-import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.journal.segment.WriteBuffers;
@@ -97,7 +97,7 @@ public final class LogFixture {
       return List.of();
     }
     try (Stream<Path> files = Files.list(folder)) {
-      return files.filter(it -> it.toString().endsWith(Segment.SUFFIX)).sorted().toList();
+      return files.filter(it -> it.toString().endsWith(SegmentFiles.SUFFIX)).sorted().toList();
     }
   }
 

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.journal.segment.IndexFile;
+import io.tidemark.journal.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -195,7 +195,7 @@ class LogRecoveryTest {
     }
     fixture.log("a").checkpoints().checkpoint();
     List<Path> segments = fixture.segments("a");
-    LogFixture.damage(IndexFile.of(segments.get(segments.size() - 1)), 40);
+    LogFixture.damage(SegmentFiles.indexOf(segments.get(segments.size() - 1)), 40);
 
     fixture.restart();
 

@@ -10,7 +10,7 @@ import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
-import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.SegmentSizes;
 import java.io.IOException;
@@ -61,7 +61,7 @@ class SpareSegmentTest {
 
   private List<Path> segments() throws IOException {
     return DurableFiles.list(folder).stream()
-        .filter(it -> it.toString().endsWith(Segment.SUFFIX))
+        .filter(it -> it.toString().endsWith(SegmentFiles.SUFFIX))
         .toList();
   }
 
@@ -258,7 +258,7 @@ class SpareSegmentTest {
     SegmentLog log = logs.log(ID);
     disk.faults(
         (op, path) -> {
-          if (op == Op.WRITE && path.toString().endsWith(Segment.SUFFIX)) {
+          if (op == Op.WRITE && path.toString().endsWith(SegmentFiles.SUFFIX)) {
             throw new IOException("Input/output error");
           }
         });

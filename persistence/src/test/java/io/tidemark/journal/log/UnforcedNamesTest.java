@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.journal.commit.FlushPolicy;
 import io.tidemark.journal.commit.GroupCommit;
-import io.tidemark.journal.commit.JournalWriter;
 import io.tidemark.journal.commit.Redo;
 import io.tidemark.journal.commit.WriteAhead;
 import io.tidemark.journal.directory.StorageDirectory;
@@ -16,7 +15,7 @@ import io.tidemark.journal.files.ManualExecutor;
 import io.tidemark.journal.files.QuietLogs;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
-import io.tidemark.journal.segment.Segment;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Key;
@@ -133,8 +132,8 @@ class UnforcedNamesTest {
     disk.faults(
         (op, path) -> {
           if (op == Op.WRITE
-              && Segment.firstSequenceNrIn(path) == 2
-              && path.toString().endsWith(Segment.SUFFIX)) {
+              && SegmentFiles.firstSequenceNrIn(path) == 2
+              && path.toString().endsWith(SegmentFiles.SUFFIX)) {
             throw new IOException("Input/output error");
           }
         });
@@ -171,7 +170,7 @@ class UnforcedNamesTest {
     commit.commit(
         List.of("a", "b").stream()
             .map(it -> List.of(fixture.entries(it, 1, "one")))
-            .map(it -> new JournalWriter.Task(it, 0, null, new CompletableFuture<>(), 0))
+            .map(it -> new GroupCommit.Task(it, 0, null, new CompletableFuture<>(), 0))
             .toList());
     Files.delete(fixture.segments("a").get(0));
     fail(journal.resolve("a"), Op.FORCE_DIRECTORY);

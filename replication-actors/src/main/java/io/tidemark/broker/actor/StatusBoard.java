@@ -2,7 +2,7 @@ package io.tidemark.broker.actor;
 
 import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.BrokerStatus;
-import io.tidemark.log.LogEvent.Voter;
+import io.tidemark.log.Voter;
 import io.tidemark.replica.ReplicaStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;

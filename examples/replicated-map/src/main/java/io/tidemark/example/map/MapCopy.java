@@ -67,14 +67,14 @@ final class MapCopy extends AbstractBehavior<MapCopy.Command> {
   /** Of the last record that is in the map. */
   private long applied = -1;
 
-  private MapCopy(ActorContext<Command> context, TidemarkClient tidemark) {
+  private MapCopy(ActorContext<Command> context, TidemarkClient tidemark, String topic) {
     super(context);
     this.source =
         // A copy must not skip a record: better none than one that differs.
         Consumer.plainSource(
                 ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.string())
                     .withOffsetReset(OffsetReset.FAIL),
-                Subscriptions.assignmentFromEarliest(new TopicPartition(ReplicatedMap.TOPIC, 0)))
+                Subscriptions.assignmentFromEarliest(new TopicPartition(topic, 0)))
             .toMat(
                 ActorSink.<ConsumerRecord<String, String>, Command, Ack>actorRefWithBackpressure(
                     context.getSelf(),
@@ -88,8 +88,9 @@ final class MapCopy extends AbstractBehavior<MapCopy.Command> {
   }
 
   /** Begins anew, with an empty map, when its source fails. */
-  static Behavior<Command> create(TidemarkClient tidemark) {
-    return Behaviors.supervise(Behaviors.<Command>setup(context -> new MapCopy(context, tidemark)))
+  static Behavior<Command> create(TidemarkClient tidemark, String topic) {
+    return Behaviors.supervise(
+            Behaviors.<Command>setup(context -> new MapCopy(context, tidemark, topic)))
         .onFailure(
             SupervisorStrategy.restartWithBackoff(
                 Duration.ofMillis(200), Duration.ofSeconds(10), 0.2));

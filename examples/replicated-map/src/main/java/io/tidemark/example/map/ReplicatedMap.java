@@ -36,7 +36,7 @@ public final class ReplicatedMap {
     this.producer =
         Producer.create(
             ProducerSettings.create(tidemark, Serializer.string(), Serializer.string()));
-    this.copy = system.systemActorOf(MapCopy.create(tidemark), "map", Props.empty());
+    this.copy = system.systemActorOf(MapCopy.create(tidemark, TOPIC), "map", Props.empty());
   }
 
   /** Once a node. */

@@ -19,6 +19,8 @@ import java.util.List;
 
 /** A process with a replica of each group. */
 public final class JRaftNode implements RpcProcessor<Append> {
+  private static final int REQUESTS_BYTES = 64 << 20;
+
   private static final int ELECTION_MILLIS = 2_000;
 
   private final List<Node> groups = new ArrayList<>();
@@ -29,7 +31,7 @@ public final class JRaftNode implements RpcProcessor<Append> {
   /** Of its number, all nodes' addresses, its directory, the number of groups, and true to sync. */
   public static void main(String[] args) throws Exception {
     Nodes.endWithParent();
-    Main.takeWholeRequests();
+    takeWholeRequests();
     int number = Integer.parseInt(args[0]);
     List<String> addresses = List.of(args[1].split(","));
     Path directory = Path.of(args[2]);
@@ -101,5 +103,11 @@ public final class JRaftNode implements RpcProcessor<Append> {
   @Override
   public String interest() {
     return Append.class.getName();
+  }
+
+  /** A connection refuses what is beyond 64 KiB otherwise: no more than a request of records. */
+  static void takeWholeRequests() {
+    System.setProperty("bolt.netty.buffer.high.watermark", String.valueOf(REQUESTS_BYTES));
+    System.setProperty("bolt.netty.buffer.low.watermark", String.valueOf(REQUESTS_BYTES / 2));
   }
 }

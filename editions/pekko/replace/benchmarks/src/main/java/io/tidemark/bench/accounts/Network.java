@@ -23,7 +23,7 @@ final class Network extends AbstractActor {
     RemoteActorRefProvider provider =
         (RemoteActorRefProvider) ((ExtendedActorSystem) getContext().getSystem()).provider();
     for (int i = 1; i < words.length; i++) {
-      Address peer = AccountLoad.addressOf(getContext().getSystem(), words[i]);
+      Address peer = Addresses.of(getContext().getSystem(), words[i]);
       provider
           .transport()
           .managementCommand(

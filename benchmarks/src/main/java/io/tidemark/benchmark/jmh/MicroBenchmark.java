@@ -1,4 +1,4 @@
-package io.tidemark.benchmark.micro;
+package io.tidemark.benchmark.jmh;
 
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.BenchmarkMode;

@@ -1,0 +1,11 @@
+package io.tidemark.entities;
+
+/**
+ * Another member of the Akka cluster.
+ *
+ * @param address {@code host:port}
+ * @param uid of its actor system, the lower half of its broker's incarnation
+ * @param up whether it has finished joining
+ * @param older whether it joined before this node
+ */
+record OtherMember(String address, long uid, boolean reachable, boolean up, boolean older) {}
