@@ -39,7 +39,7 @@ public final class ClusterNodes {
 
   /**
    * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
-   * use {@link TidemarkClient#connect}.
+   * use {@code TidemarkClient.connect}.
    *
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
    */

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  */
 public final class LocalReplicas {
   /**
-   * A request from this process that has already passed the {@link RequestGate}.
+   * A request from this process that has already passed the {@code RequestGate}.
    *
    * @param internal whether it comes from a coordinator on this broker. Only such requests can
    *     write to an internal topic. The flag is not part of the wire format, so clients cannot set
