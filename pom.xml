@@ -83,6 +83,7 @@
     <junit.version>5.10.2</junit.version>
     <jqwik.version>1.8.5</jqwik.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <commons-io.version>2.20.0</commons-io.version>
     <archunit.version>1.3.0</archunit.version>
     <surefire.version>3.2.5</surefire.version>
   </properties>
@@ -418,6 +419,11 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit-junit5</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

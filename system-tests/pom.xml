@@ -102,6 +102,18 @@
         <version>3.6.1</version>
         <executions>
           <execution>
+            <!-- For "kafka/run performance", which runs without Maven. -->
+            <id>awaitility</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>awaitility,hamcrest</includeArtifactIds>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
             <!-- For the test that a node runs with it. -->
             <id>other-jackson</id>
             <phase>process-test-resources</phase>

@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import org.apache.commons.io.file.PathUtils;
 import static io.tidemark.cluster.LocalCluster.hasLeader;
 import static io.tidemark.cluster.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -37,7 +38,7 @@ class LostDiskClusterTest {
       int wiped = controller % LocalCluster.IDS.size() + 1;
       createOn(cluster, "alone", wiped);
       cluster.stop(wiped);
-      delete(dir.resolve("node-" + wiped));
+      PathUtils.deleteDirectory(dir.resolve("node-" + wiped));
 
       LoggingTestKit.info("broker " + wiped + " starts its metadata from a snapshot")
           .expect(
@@ -87,7 +88,7 @@ class LostDiskClusterTest {
     try (Stream<Path> logs = Files.list(journal)) {
       for (Path log : (Iterable<Path>) logs::iterator) {
         if (Files.isDirectory(log) && !log.getFileName().toString().startsWith("00000000-")) {
-          delete(log);
+          PathUtils.deleteDirectory(log);
         }
       }
     }
@@ -105,11 +106,5 @@ class LostDiskClusterTest {
     return topic.partitions().get(0);
   }
 
-  private static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      for (Path file : (Iterable<Path>) files.sorted(Comparator.reverseOrder())::iterator) {
-        Files.delete(file);
-      }
-    }
-  }
+
 }

@@ -1,5 +1,8 @@
 package io.tidemark.entities;
 
+import org.awaitility.core.ConditionFactory;
+import java.util.Objects;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -97,21 +100,8 @@ final class Counters {
   }
 
   /** Asks until there is an answer, or for a minute. */
-  static Answer ask(ActorSystem<?> from, String entity) {
-    long until = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    while (true) {
-      try {
-        return AskPattern.<Ask, Answer>ask(
-                refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler())
-            .toCompletableFuture()
-            .join();
-      } catch (CompletionException e) {
-        if (System.nanoTime() > until) {
-          throw e;
-        }
-      }
-    }
-  }
+static Answer ask(ActorSystem<?> from, String entity) {
+ return polling().alias("an answer of " + entity).ignoreExceptionsInstanceOf(CompletionException.class).until(() -> AskPattern.<Ask, Answer>ask(refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler()).toCompletableFuture().join(), Objects::nonNull); }
 
   static Map<String, Answer> askAll(ActorSystem<?> from) {
     Map<String, Answer> answers = new HashMap<>();
@@ -172,11 +162,7 @@ final class Counters {
     await(() -> Cluster.get(node).selfMember().status() == MemberStatus.up());
   }
 
-  static void await(BooleanSupplier condition) {
-    long until = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() < until, "not within a minute");
-      LockSupport.parkNanos(10_000_000);
-    }
-  }
+static void await(BooleanSupplier condition) { polling().until(condition::getAsBoolean); }
+
+private static ConditionFactory polling() { return Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).atMost(Duration.ofMinutes(1)); }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.kafka;
 
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -94,17 +96,9 @@ class ConsumerGroupTest {
     }
   }
 
-  private interface Condition {
-    boolean holds();
-  }
 
-  private static void await(Condition condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.holds()) {
-      assertTrue(System.nanoTime() < deadline, "not within a minute");
-      Thread.sleep(10);
-    }
-  }
+
+private static void await(Callable<Boolean> condition) { Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).atMost(Duration.ofMinutes(1)).until(condition); }
 
   private static List<String> produce(String topic, int from, int to) {
     List<String> values = IntStream.range(from, to).mapToObj(Integer::toString).toList();

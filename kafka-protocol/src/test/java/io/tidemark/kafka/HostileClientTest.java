@@ -1,5 +1,7 @@
 package io.tidemark.kafka;
 
+import java.time.Duration;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -202,15 +204,5 @@ class HostileClientTest {
   }
 
   /** The end of a connection is noticed a moment later. */
-  private static void awaitRoom(String when) throws IOException {
-    long deadline = System.nanoTime() + 60_000_000_000L;
-    boolean isServed = false;
-    while (!isServed) {
-      assertTrue(System.nanoTime() < deadline, when);
-      try (Socket socket = connect()) {
-        ask(socket, 7);
-        isServed = !isClosed(socket);
-      }
-    }
-  }
+private static void awaitRoom(String when) { Awaitility.await(when).pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(() -> { try (Socket socket = connect()) { ask(socket, 7); return !isClosed(socket); } }); }
 }

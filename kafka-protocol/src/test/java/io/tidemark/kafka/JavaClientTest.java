@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -60,10 +61,7 @@ class JavaClientTest {
     try (KafkaConsumer<String, String> consumer = consumer()) {
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (values.size() < count && System.nanoTime() < deadline) {
-        consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
-      }
+      Awaitility.await(count + " records").pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(() -> { consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value())); return values.size(); }, size -> size >= count);
     }
     return values;
   }

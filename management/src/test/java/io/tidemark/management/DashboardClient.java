@@ -1,5 +1,7 @@
 package io.tidemark.management;
 
+import java.time.Duration;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
@@ -42,11 +44,5 @@ record DashboardClient(int port) {
     return JSON.readTree(send("GET", path).body());
   }
 
-  void await(String path, Predicate<JsonNode> condition) throws Exception {
-    long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    for (JsonNode last = get(path); !condition.test(last); last = get(path)) {
-      assertTrue(System.nanoTime() < until, last::toString);
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-  }
+void await(String path, Predicate<JsonNode> condition) { Awaitility.await(path).pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(Duration.ofMinutes(2)).until(() -> get(path), condition); }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.management;
 
+import org.awaitility.core.ConditionFactory;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -69,16 +71,9 @@ class ManagementTest {
     return sums;
   }
 
-  private Map<String, Double> await(Predicate<Map<String, Double>> condition) throws Exception {
-    long until = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-    Map<String, Double> last = scrape();
-    while (!condition.test(last)) {
-      assertTrue(System.nanoTime() < until, last::toString);
-      TimeUnit.MILLISECONDS.sleep(50);
-      last = scrape();
-    }
-    return last;
-  }
+private Map<String, Double> await(Predicate<Map<String, Double>> condition) { return polling().until(() -> scrape(), condition); }
+
+private static ConditionFactory polling() { return Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(Duration.ofMinutes(1)); }
 
   @Test
   void the_sums_over_all_nodes_describe_the_cluster() throws Exception {
@@ -169,13 +164,7 @@ class ManagementTest {
     TIDEMARK.heal();
   }
 
-  private static void awaitStatus(String path, int status) throws Exception {
-    long until = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-    while (statusOf(path) != status) {
-      assertTrue(System.nanoTime() < until, path + " does not answer " + status);
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-  }
+private static void awaitStatus(String path, int status) { polling().alias(path + " answers " + status).until(() -> statusOf(path), it -> it == status); }
 
   private static int statusOf(String path) throws IOException, InterruptedException {
     URI uri = URI.create("http://127.0.0.1:%d/%s".formatted(HTTP, path));

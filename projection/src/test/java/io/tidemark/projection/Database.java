@@ -1,5 +1,7 @@
 package io.tidemark.projection;
 
+import java.time.Duration;
+import org.awaitility.Awaitility;
 import akka.actor.typed.ActorSystem;
 import akka.projection.jdbc.javadsl.JdbcProjection;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -19,7 +21,6 @@ import org.h2.jdbcx.JdbcConnectionPool;
 /** A database in memory, for a test's read model and for the offsets of its projections. */
 final class Database implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 60;
-  private static final long PAUSE_MILLIS = 10;
 
   private final JdbcConnectionPool pool =
       JdbcConnectionPool.create(
@@ -76,18 +77,7 @@ final class Database implements AutoCloseable {
   }
 
   /** Asks again until it holds. */
-  List<String> await(String query, Predicate<List<String>> condition) throws Exception {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-    List<String> rows = rows(query);
-    while (!condition.test(rows)) {
-      if (System.nanoTime() > until) {
-        throw new AssertionError("last seen: " + rows);
-      }
-      Thread.sleep(PAUSE_MILLIS);
-      rows = rows(query);
-    }
-    return rows;
-  }
+List<String> await(String query, Predicate<List<String>> condition) { return Awaitility.await(query).pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).atMost(Duration.ofSeconds(TIMEOUT_SECONDS)).until(() -> rows(query), condition); }
 
   static <T> T await(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);

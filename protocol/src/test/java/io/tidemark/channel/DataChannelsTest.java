@@ -1,5 +1,6 @@
 package io.tidemark.channel;
 
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -119,19 +120,7 @@ class DataChannelsTest {
   }
 
   /** Sends until one comes through: the connection has to be made first. */
-  private void awaitAnswer(
-      DataChannels channels, ActorRef<ReplicaMessage> replica, TestProbe<Reply> probe) {
-    long before = System.nanoTime();
-    while (true) {
-      channels.tell(replica, produce(-1, new byte[0], probe.getRef()));
-      try {
-        probe.receiveMessage(Duration.ofMillis(100));
-        return;
-      } catch (AssertionError e) {
-        assertTrue(System.nanoTime() - before < TIMEOUT.toNanos(), "no answer came");
-      }
-    }
-  }
+private void awaitAnswer(DataChannels channels, ActorRef<ReplicaMessage> replica, TestProbe<Reply> probe) { Awaitility.await("an answer").pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).untilAsserted(() -> { channels.tell(replica, produce(-1, new byte[0], probe.getRef())); probe.receiveMessage(Duration.ofMillis(100)); }); }
 
   @Test
   void requests_and_answers_of_any_size_arrive_whole_and_each_senders_in_order() {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -55,7 +56,7 @@ final class Chromium implements AutoCloseable {
     if (System.getProperty("user.name").equals("root")) {
       arguments.add("--no-sandbox");
     }
-    HttpCluster.awaitText(() -> call("/status", null).path("ready").asText(), "true");
+    Polling.untilContains(() -> call("/status", null).path("ready").asText(), "true");
     Map<String, Object> capabilities =
         Map.of(
             "goog:chromeOptions",
@@ -89,7 +90,7 @@ final class Chromium implements AutoCloseable {
   }
 
   void await(String selector, String text) throws Exception {
-    HttpCluster.awaitText(
+    Polling.untilContains(
         () -> evaluate("document.querySelector('" + selector + "').innerText"), text);
   }
 

@@ -5,21 +5,23 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.processes.ForkedJava;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** The command line in a process of its own, with a directory for temporary files of its own. */
 public final class CommandLineProcess {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(240);
-  private static final long LOOK_MILLIS = 100;
+  private static final Duration TIMEOUT = Duration.ofSeconds(240);
 
   private final Path out;
   private final Path err;
@@ -47,30 +49,33 @@ public final class CommandLineProcess {
   }
 
   /** Returns the exit code. */
-  int awaitExit() throws InterruptedException {
+  int awaitExit() {
     awaitCondition("its end", () -> !process.isAlive());
     return process.exitValue();
   }
 
-  void awaitError(String text) throws InterruptedException {
+  void awaitError(String text) {
     awaitCondition("'" + text + "'", () -> !process.isAlive() || error().contains(text));
   }
 
-  void awaitFile(Path file, String text) throws InterruptedException {
+  void awaitFile(Path file, String text) {
     awaitCondition(
         text + " in " + file,
         () -> !process.isAlive() || Files.exists(file) && read(file).contains(text));
   }
 
-  private void awaitCondition(String what, BooleanSupplier condition) throws InterruptedException {
-    long until = System.nanoTime() + TIMEOUT_NANOS;
-    while (!condition.getAsBoolean()) {
-      process.descendants().forEach(children::add);
-      process.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS);
-      if (System.nanoTime() > until) {
-        process.destroyForcibly();
-        fail("waited in vain for " + what + ": " + output() + error());
-      }
+  private void awaitCondition(String what, BooleanSupplier condition) {
+    try {
+      Polling.await(what, TIMEOUT)
+          .pollInterval(Duration.ofMillis(100))
+          .until(
+              () -> {
+                process.descendants().forEach(children::add);
+                return condition.getAsBoolean();
+              });
+    } catch (ConditionTimeoutException e) {
+      process.destroyForcibly();
+      fail("timed out waiting for " + what + ": " + output() + error(), e);
     }
   }
 

@@ -1,38 +1,34 @@
 package io.tidemark.cli;
 
-import static io.tidemark.cli.local.BlockingCalls.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cli.local.NodeProcesses;
-import io.tidemark.cli.local.ProcessCluster;
-import io.tidemark.cli.local.Progress;
-import java.io.OutputStream;
-import java.io.PrintStream;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes of the command line, with a split-brain resolver that decides sooner than usual. */
 @Tag("long")
 class LostMajorityTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
-  private static final long LOOK_MILLIS = 50;
-
-  @TempDir private Path dir;
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final List<String> OPTIONS =
+      List.of(
+          "-Dakka.cluster.split-brain-resolver.stable-after=1s",
+          "-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=2s");
 
   @Test
   void the_last_of_three_nodes_starts_again_by_itself_and_serves_when_a_second_one_is_back()
       throws Exception {
-    NodeProcesses nodes = new NodeProcesses(dir, 3, launch());
-    try (nodes) {
-      awaitMembers(nodes);
+    try (ForkedCluster cluster = new ForkedCluster(OPTIONS).start()) {
+      NodeProcesses nodes = cluster.nodes();
+      // A replica starts on a node only once that is a member of the Akka cluster.
+      cluster.createTopic("orders", 1);
+      cluster.system().terminate();
 
       awaitLines(1, nodes, 2, "Node 2 ready: ");
       nodes.kill(2);
@@ -43,22 +39,10 @@ class LostMajorityTest {
       awaitLines(2, nodes, 1, "Node 1 ready: ");
       awaitLines(2, nodes, 2, "Node 2 ready: ");
       assertEquals(OptionalInt.empty(), nodes.exitedNode());
-    }
-    assertEquals(List.of(), warningsOfShutdown(nodes, 1));
-    assertEquals(List.of(), warningsOfShutdown(nodes, 2));
-  }
 
-  /** A replica starts on a node only once that is a member of the Akka cluster. */
-  private static void awaitMembers(NodeProcesses nodes) throws Exception {
-    ProcessCluster cluster =
-        new ProcessCluster(
-            nodes, new Progress(new PrintStream(OutputStream.nullOutputStream()), false));
-    try {
-      cluster.awaitNodes();
-      await(cluster.client().createTopic("orders", 1, nodes.count(), Map.of()));
-      cluster.awaitInSync("replicas in sync", "orders");
-    } finally {
-      cluster.system().terminate();
+      nodes.close();
+      assertEquals(List.of(), warningsOfShutdown(nodes, 1));
+      assertEquals(List.of(), warningsOfShutdown(nodes, 2));
     }
   }
 
@@ -74,34 +58,20 @@ class LostMajorityTest {
         .toList();
   }
 
-  private static NodeProcesses.Launch launch() throws Exception {
-    List<String> options =
-        List.of(
-            "-Dakka.cluster.split-brain-resolver.stable-after=1s",
-            "-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=2s");
-    return new NodeProcesses.Launch(ForkedJava.production(), Main.class, id -> options);
-  }
-
   private static List<String> linesOf(NodeProcesses nodes, int id) throws Exception {
     return Files.readAllLines(nodes.logOf(id));
   }
 
-  private static void awaitLines(int count, NodeProcesses nodes, int id, String text)
-      throws Exception {
-    long until = System.nanoTime() + TIMEOUT_NANOS;
-    while (linesOf(nodes, id).stream().filter(line -> line.contains(text)).count() < count) {
-      assertTrue(
-          nodes.exitedNode().isEmpty() && System.nanoTime() < until,
-          () -> text + " is not in " + read(nodes.logOf(id)));
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-    }
-  }
-
-  private static String read(Path log) {
-    try {
-      return Files.readString(log);
-    } catch (java.io.IOException e) {
-      return e.toString();
-    }
+  private static void awaitLines(int count, NodeProcesses nodes, int id, String text) {
+    Polling.await(count + " lines with '" + text + "' in " + nodes.logOf(id), TIMEOUT)
+        .failFast(
+            () ->
+                assertEquals(
+                    OptionalInt.empty(),
+                    nodes.exitedNode(),
+                    "a node exited; see " + nodes.logOf(id)))
+        .until(
+            () -> linesOf(nodes, id),
+            lines -> lines.stream().filter(line -> line.contains(text)).count() >= count);
   }
 }

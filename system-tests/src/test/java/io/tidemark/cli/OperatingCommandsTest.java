@@ -10,6 +10,8 @@ import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.ForkedJava;
 import io.tidemark.protocol.TopicName;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +22,6 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Runs each command of docs/operating.md in a shell, against three node processes. */
 @Tag("long")
@@ -32,10 +33,10 @@ class OperatingCommandsTest {
   /** The commands that have not run yet, by their heading. */
   private final Map<String, List<String>> commands = new TreeMap<>();
 
-  private HttpCluster cluster;
+  private ForkedCluster cluster;
 
   @Test
-  void each_command_behaves_as_documented(@TempDir Path dir) throws Exception {
+  void each_command_behaves_as_documented() throws Exception {
     for (String section : Files.readString(Path.of("../docs/operating.md")).split("\\R#+ ")) {
       BLOCK
           .matcher(section)
@@ -48,13 +49,15 @@ class OperatingCommandsTest {
                           section.lines().findFirst().orElseThrow(), it -> new ArrayList<>())
                       .add(line));
     }
-    try (HttpCluster started =
-        new HttpCluster(
-            dir,
-            "-Dakka.management.http.route-providers-read-only=false",
-            "-Dtidemark.management.group-stalled-after=1s")) {
+    try (ForkedCluster started =
+        new ForkedCluster(
+                List.of(
+                    "-Xmx256m",
+                    "-Dakka.management.http.route-providers-read-only=false",
+                    "-Dtidemark.management.group-stalled-after=1s"))
+            .withManagementPorts()) {
       cluster = started;
-      cluster.start();
+      OrdersTopic.create(cluster.start());
       look();
       loseNode();
       removeNode();
@@ -65,7 +68,7 @@ class OperatingCommandsTest {
 
   private void look() throws Exception {
     for (int node = 1; node <= 3; node++) {
-      cluster.await(node, STATUS, HEALTHY);
+      cluster.awaitPage(node, STATUS, HEALTHY);
     }
     run(
         "Is it healthy?",
@@ -83,42 +86,42 @@ class OperatingCommandsTest {
   }
 
   private void loseNode() throws Exception {
-    cluster.nodes.stop(3);
-    cluster.await(1, STATUS, "NODE_DOWN");
+    cluster.nodes().stop(3);
+    cluster.awaitPage(1, STATUS, "NODE_DOWN");
     run("A node is down", 1, "Node 3 is down");
     run("A log is damaged", 0, "");
     run("Repair a damaged quorum epoch", 0, "is sound");
     run("A disk is dead", 0, "/");
 
-    Directories.delete(cluster.nodes.dataOf(3));
-    cluster.nodes.start(3);
-    cluster.await(1, STATUS, "VOTER_LOST");
+    Directories.delete(cluster.nodes().dataOf(3));
+    cluster.nodes().start(3);
+    cluster.awaitPage(1, STATUS, "VOTER_LOST");
     run("A voter is lost", 0, "done", "done");
-    cluster.await(1, STATUS, HEALTHY);
+    cluster.awaitPage(1, STATUS, HEALTHY);
   }
 
   private void removeNode() throws Exception {
     TidemarkAdmin admin = cluster.client().admin();
     BlockingCalls.await(
-        admin.setGroupOffsets("billing", Map.of(new TopicPartition(HttpCluster.TOPIC, 0), 1_200L)));
-    for (String topic : List.of(HttpCluster.TOPIC, TopicName.GROUPS)) {
+        admin.setGroupOffsets("billing", Map.of(new TopicPartition(OrdersTopic.NAME, 0), 1_200L)));
+    for (String topic : List.of(OrdersTopic.NAME, TopicName.GROUPS)) {
       int partitions =
           BlockingCalls.await(cluster.client().describeTopic(topic)).partitions().size();
       for (int partition = 0; partition < partitions; partition++) {
         BlockingCalls.await(admin.reassignPartition(topic, partition, List.of(1, 2)));
       }
     }
-    cluster.await(1, STATUS, "\"replicas\":0");
+    cluster.awaitPage(1, STATUS, "\"replicas\":0");
     assertThrows(TopicException.class, () -> BlockingCalls.await(admin.unregisterBroker(3)));
-    cluster.nodes.kill(3);
-    cluster.await(1, STATUS, "NODE_DOWN");
+    cluster.nodes().kill(3);
+    cluster.awaitPage(1, STATUS, "NODE_DOWN");
     run("Add or remove a node", 0, "done", "done");
-    cluster.await(1, STATUS, "in sync on 2 nodes");
+    cluster.awaitPage(1, STATUS, "in sync on 2 nodes");
     BlockingCalls.await(admin.unregisterBroker(3));
   }
 
   private void stallGroup() throws Exception {
-    cluster.await(1, STATUS, "Group 'billing' has no members, and has not moved");
+    cluster.awaitPage(1, STATUS, "Group 'billing' has no members, and has not moved");
     run("A group does not move", 0, "\"committed\":1200", "\"offset\":1200");
   }
 
@@ -132,9 +135,9 @@ class OperatingCommandsTest {
       String line =
           lines
               .get(i)
-              .replace("node-1:8558", cluster.nodes.httpOf(1))
-              .replace("node-3:8558", cluster.nodes.httpOf(3))
-              .replace("DIR", "'" + cluster.nodes.dataOf(3) + "'")
+              .replace("node-1:8558", cluster.nodes().httpOf(1))
+              .replace("node-3:8558", cluster.nodes().httpOf(3))
+              .replace("DIR", "'" + cluster.nodes().dataOf(3) + "'")
               .replace(
                   "bin/tidemark",
                   "'" + String.join("' '", ForkedJava.production()) + "' " + Main.class.getName());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.processes.ForkedJava;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,19 +1,22 @@
 package io.tidemark.groupkill;
 
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** The members, each in a process of its own; they come and go. */
 final class Group implements AutoCloseable {
   private static final int MEMBERS = 3;
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-  private final KillCluster cluster;
+  private final ForkedCluster cluster;
   private final GroupLedger ledger;
   private final List<MemberProcess> members = new ArrayList<>();
   private int started;
@@ -21,7 +24,7 @@ final class Group implements AutoCloseable {
   private MemberProcess suspended;
   private Set<Integer> missed = Set.of();
 
-  Group(KillCluster cluster, GroupLedger ledger) throws IOException, InterruptedException {
+  Group(ForkedCluster cluster, GroupLedger ledger) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.ledger = ledger;
     for (int i = 0; i < MEMBERS; i++) {
@@ -32,7 +35,11 @@ final class Group implements AutoCloseable {
   private MemberProcess start() throws IOException, InterruptedException {
     int number = ++started;
     return new MemberProcess(
-        "member-" + number, cluster.dir(), number % 2 == 0, cluster.addresses(), ledger);
+        "member-" + number,
+        cluster.dir(),
+        number % 2 == 0,
+        cluster.nodes().clientAddresses(),
+        ledger);
   }
 
   private void replace(int index) throws IOException, InterruptedException {
@@ -135,14 +142,17 @@ final class Group implements AutoCloseable {
                             == SteadyWriter.PARTITIONS / members.size()));
   }
 
-  void awaitTrue(String what, BooleanSupplier condition) throws InterruptedException {
-    long until = System.nanoTime() + TIMEOUT_NANOS;
-    while (!condition.getAsBoolean()) {
-      checkAlive();
-      if (System.nanoTime() - until > 0) {
-        throw new AssertionError("not within a while: " + what + state());
-      }
-      TimeUnit.MILLISECONDS.sleep(20);
+  void awaitTrue(String what, BooleanSupplier condition) {
+    try {
+      Polling.await(what, TIMEOUT)
+          .pollInterval(Duration.ofMillis(20))
+          .until(
+              () -> {
+                checkAlive();
+                return condition.getAsBoolean();
+              });
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError("timed out waiting for " + what + state(), e);
     }
   }
 

@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.groupkill.MemberEvent.Kind;
 import io.tidemark.groupkill.SteadyWriter.Load;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.protocol.GroupRequests;
+import io.tidemark.protocol.TopicName;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +27,9 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("long")
 class GroupKillTest {
+  static final List<String> NODE_OPTIONS =
+      List.of("-Xmx256m", "-Dtidemark.replication.tail-cache=32 MiB");
+
   /** Without it, a short run. */
   private static final Integer KILLS = Integer.getInteger("tidemark.group-kill.kills");
 
@@ -61,20 +68,26 @@ class GroupKillTest {
   private final long began = System.nanoTime();
   private final GroupLedger ledger = new GroupLedger();
   private int kills;
-  private KillCluster cluster;
+  private ForkedCluster cluster;
   private Group group;
 
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void a_group_reads_all_while_leaders_and_members_are_killed_and_one_member_stands_still()
       throws Exception {
-    try (KillCluster started = new KillCluster()) {
+    try (ForkedCluster started = new ForkedCluster(NODE_OPTIONS).start()) {
       cluster = started;
       group = new Group(cluster, ledger);
       try (Group closed = group) {
-        cluster.awaitNodes();
         closed.join();
-        cluster.createTopic();
+        await(
+            cluster
+                .client()
+                .createTopic(
+                    MemberMain.TOPIC,
+                    SteadyWriter.PARTITIONS,
+                    3,
+                    Map.of("min-insync-replicas", "2")));
         SteadyWriter writer = write(0, WHILE_KILLING);
         group.awaitShares();
         printLine("all have their shares");
@@ -109,7 +122,7 @@ class GroupKillTest {
       group.change(step);
       if (kills) {
         pauseUntil(at + AWAY_NANOS, writer);
-        cluster.restart(victim);
+        cluster.nodes().start(victim);
       }
     }
     pauseUntil(start + plan.steps() * plan.stepNanos(), writer);
@@ -119,12 +132,32 @@ class GroupKillTest {
 
   /** By turns the group's coordinator, which leads other partitions too, and who leads the most. */
   private int kill(int step) throws Exception {
-    int victim = step % 2 == 0 ? cluster.coordinator(MemberMain.GROUP) : cluster.leader();
-    cluster.kill(victim);
+    int victim = step % 2 == 0 ? coordinator() : busiestLeader();
+    cluster.nodes().kill(victim);
     kills++;
     return victim;
   }
 
+  private int coordinator() throws Exception {
+    return cluster.awaitNode(
+        TopicName.GROUPS,
+        partitions ->
+            partitions
+                .get(GroupRequests.partitionOf(MemberMain.GROUP, partitions.size()))
+                .leader());
+  }
+
+  private int busiestLeader() throws Exception {
+    return cluster.awaitNode(
+        MemberMain.TOPIC,
+        partitions -> {
+          Map<Integer, Integer> led = new HashMap<>();
+          partitions.forEach(partition -> led.merge(partition.leader(), 1, Integer::sum));
+          return led.entrySet().stream().max(Map.Entry.comparingByValue()).orElseThrow().getKey();
+        });
+  }
+
+  /** Keeps the schedule of the faults; it waits for no condition. */
   private void pauseUntil(long nanos, SteadyWriter writer) throws Exception {
     for (long left; (left = nanos - System.nanoTime()) > 0; ) {
       assertTrue(writer.isWriting(), "the writer has ended");

@@ -2,8 +2,8 @@ package io.tidemark.groupkill;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.tidemark.cli.ForkedJava;
 import io.tidemark.groupkill.MemberEvent.Kind;
+import io.tidemark.processes.ForkedJava;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

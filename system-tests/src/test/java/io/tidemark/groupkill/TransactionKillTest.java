@@ -6,12 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import akka.NotUsed;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Source;
-import io.tidemark.cli.ForkedJava;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.ForkedJava;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.Serializer;
 import java.nio.charset.StandardCharsets;
@@ -45,8 +46,7 @@ class TransactionKillTest {
   void the_output_is_the_function_of_the_input_exactly_once() throws Exception {
     System.out.println("-Dtidemark.transaction-kill.seed=" + SEED);
     Random random = new Random(SEED);
-    try (KillCluster cluster = new KillCluster()) {
-      cluster.awaitNodes();
+    try (ForkedCluster cluster = new ForkedCluster(GroupKillTest.NODE_OPTIONS).start()) {
       TidemarkClient client = cluster.client();
       await(client.createTopic(CopierMain.INPUT, 3, 3, Map.of()));
       await(client.createTopic(CopierMain.OUTPUT, 3, 3, Map.of()));
@@ -69,9 +69,13 @@ class TransactionKillTest {
         awaitSquares(cluster, numbers.get() + 1 + random.nextInt(30));
         switch (kill % 4) {
           case 0 -> restartApplication(cluster);
-          case 1 -> cluster.killAndRestartLeader(TopicName.TRANSACTIONS, ID.hashCode());
-          case 2 -> cluster.killAndRestartLeader(CopierMain.OUTPUT, random.nextInt());
-          default -> cluster.killAndRestartLeader(TopicName.GROUPS, CopierMain.GROUP.hashCode());
+          case 1 ->
+              cluster.nodes().start(cluster.killLeader(TopicName.TRANSACTIONS, ID.hashCode()));
+          case 2 -> cluster.nodes().start(cluster.killLeader(CopierMain.OUTPUT, random.nextInt()));
+          default ->
+              cluster
+                  .nodes()
+                  .start(cluster.killLeader(TopicName.GROUPS, CopierMain.GROUP.hashCode()));
         }
       }
       input.first().cancel();
@@ -95,7 +99,7 @@ class TransactionKillTest {
     }
   }
 
-  private static Source<Long, NotUsed> output(KillCluster cluster, int partition, long until)
+  private static Source<Long, NotUsed> output(ForkedCluster cluster, int partition, long until)
       throws Exception {
     return await(
             cluster.client().reader(CopierMain.OUTPUT, partition, IsolationLevel.READ_COMMITTED))
@@ -103,11 +107,11 @@ class TransactionKillTest {
         .map(it -> Long.parseLong(StandardCharsets.UTF_8.decode(it.value()).toString()));
   }
 
-  private void awaitSquares(KillCluster cluster, long count) throws Exception {
+  private void awaitSquares(ForkedCluster cluster, long count) throws Exception {
     cluster.awaitThat(count + " squares", () -> squares.size() >= count);
   }
 
-  private void restartApplication(KillCluster cluster) throws Exception {
+  private void restartApplication(ForkedCluster cluster) throws Exception {
     if (application != null) {
       application.destroyForcibly().waitFor();
     }
@@ -119,7 +123,7 @@ class TransactionKillTest {
             "-Dlogback.configurationFile=tidemark-logback.xml",
             CopierMain.class.getName(),
             ID));
-    command.addAll(cluster.addresses());
+    command.addAll(cluster.nodes().clientAddresses());
     application =
         new ProcessBuilder(command)
             .redirectErrorStream(true)

@@ -17,6 +17,8 @@ import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Compression;
 import io.tidemark.common.GroupState;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
@@ -42,11 +44,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 class ClientsTest {
   private static final int SESSION_MS = 10_000;
-  private static TidemarkBrokers brokers;
+  private static ForkedCluster brokers;
 
   @BeforeAll
   static void start() throws Exception {
-    brokers = new TidemarkBrokers(Program.SMALL);
+    brokers = KafkaTools.startTidemark();
   }
 
   @AfterAll
@@ -71,10 +73,10 @@ class ClientsTest {
   @EnumSource
   void kcat_and_native_clients_read_each_others_records(Compression compression) throws Exception {
     String codec = compression.name().toLowerCase(Locale.ROOT);
-    brokers.write(codec, Numbers.from(1, 1_000), "-z " + codec);
+    Kcat.write(brokers, codec, Numbers.from(1, 1_000), "-z " + codec);
     writeNatively(codec, Numbers.from(1_001, 2_000), compression);
 
-    List<String> read = brokers.read(codec, "");
+    List<String> read = Kcat.read(brokers, codec, "");
     assertEquals(Numbers.from(1, 2_000), Numbers.sorted(read));
     assertEquals(
         read,
@@ -82,7 +84,7 @@ class ClientsTest {
                 reading(), Subscriptions.assignmentFromEarliest(new TopicPartition(codec, 0)))
             .map(ConsumerRecord::value)
             .take(read.size())
-            .runWith(Sink.seq(), brokers.cluster().system())
+            .runWith(Sink.seq(), brokers.system())
             .toCompletableFuture()
             .get(1, TimeUnit.MINUTES));
   }
@@ -152,8 +154,8 @@ class ClientsTest {
 
   /** The third transaction is open at offset 4, until the tool aborts it. */
   private static void assertOnlyTheCommitCounts(String name) throws Exception {
-    brokers.write(name, List.of("later"), "");
-    assertEquals(List.of("committed"), brokers.read(name, ""));
+    Kcat.write(brokers, name, List.of("later"), "");
+    assertEquals(List.of("committed"), Kcat.read(brokers, name, ""));
     assertEquals("committed".length(), brokers.committed(name));
 
     String tool = "kafka-transactions --bootstrap-server " + brokers.bootstrap();
@@ -166,7 +168,7 @@ class ClientsTest {
         KafkaTools.run(tool + " find-hanging --max-transaction-timeout 0 --topic " + name));
     assertEquals(
         "", KafkaTools.run(tool + " abort --partition 0 --start-offset 4 --topic " + name));
-    assertEquals(List.of("committed", "later"), brokers.read(name, ""));
+    assertEquals(List.of("committed", "later"), Kcat.read(brokers, name, ""));
   }
 
   private static void assertPrints(String pattern, String printed) {
@@ -193,8 +195,7 @@ class ClientsTest {
               natively.add(message.record().value());
               return message.committableOffset();
             })
-        .runWith(
-            Committer.sink(CommitterSettings.create(brokers.client())), brokers.cluster().system());
+        .runWith(Committer.sink(CommitterSettings.create(brokers.client())), brokers.system());
     try (Program kcat =
             Program.start(
                 "kcat -b %s -u -q -X auto.offset.reset=earliest -X heartbeat.interval.ms=500 -X session.timeout.ms=%d -G shared shared",
@@ -209,12 +210,12 @@ class ClientsTest {
                   Stream.of(natively, kcat.lines(), java.lines())
                       .flatMap(Collection::stream)
                       .toList());
-      Await.until(
+      Polling.until(
           "three members",
           () -> brokers.group("shared"),
           it -> it.members().size() == 3 && it.state() == GroupState.STABLE);
       writeNatively("shared", Numbers.from(1, 300), Compression.NONE);
-      Await.until(
+      Polling.until(
           "their commits",
           () -> brokers.group("shared"),
           it -> it.partitions().size() == 6 && it.lag() == 0);
@@ -224,7 +225,8 @@ class ClientsTest {
       long killedAt = System.nanoTime();
       writeNatively("shared", Numbers.from(301, 600), Compression.NONE);
 
-      assertEquals(Numbers.from(1, 600), Await.until("the takeover", all, it -> it.size() >= 600));
+      assertEquals(
+          Numbers.from(1, 600), Polling.until("the takeover", all, it -> it.size() >= 600));
       long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killedAt);
       System.out.printf(
           "All records read %d ms after the kill; the session has %d ms%n", tookMs, SESSION_MS);

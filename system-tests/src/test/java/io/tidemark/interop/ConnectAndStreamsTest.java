@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.GroupState;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import io.tidemark.protocol.TopicName;
 import java.io.IOException;
 import java.net.URI;
@@ -35,13 +37,13 @@ class ConnectAndStreamsTest {
 
   private List<Integer> restPorts;
   private final Set<String> written = new HashSet<>();
-  private TidemarkBrokers brokers;
+  private ForkedCluster brokers;
   private Path source;
   private Path sink;
 
   @BeforeEach
   void start() throws Exception {
-    brokers = new TidemarkBrokers(Program.SMALL);
+    brokers = KafkaTools.startTidemark();
     brokers.createTopic("lines", 3);
     brokers.createTopic("counts", 1);
     restPorts = FreePorts.find(2);
@@ -80,7 +82,7 @@ class ConnectAndStreamsTest {
   }
 
   private void awaitMembers(String group, int count) throws InterruptedException {
-    Await.until(
+    Polling.until(
         "members of " + group,
         () -> brokers.group(group),
         it -> it.members().size() == count && it.state() == GroupState.STABLE);
@@ -94,15 +96,15 @@ class ConnectAndStreamsTest {
             .toList();
     written.addAll(lines);
     Files.write(source, lines, StandardOpenOption.APPEND);
-    Await.until("the sink's file", () -> Set.copyOf(Files.readAllLines(sink)), written::equals);
-    Await.until(
+    Polling.until("the sink's file", () -> Set.copyOf(Files.readAllLines(sink)), written::equals);
+    Polling.until(
         "the counts",
         this::counts,
         it -> it.size() == written.size() + 1 && it.get("tide") >= written.size());
   }
 
   private Map<String, Integer> counts() throws Exception {
-    return brokers.read("counts", "-K =").stream()
+    return Kcat.read(brokers, "counts", "-K =").stream()
         .map(it -> it.split("="))
         .collect(
             Collectors.toMap(it -> it[0], it -> Integer.parseInt(it[1]), (older, newer) -> newer));
@@ -143,11 +145,11 @@ class ConnectAndStreamsTest {
                 URI.create(
                     "http://127.0.0.1:%d/connectors/%s/config".formatted(restPorts.get(0), type)))
             .header("Content-Type", "application/json")
-            .timeout(Await.TIMEOUT)
+            .timeout(Polling.TIMEOUT)
             .PUT(HttpRequest.BodyPublishers.ofString(settings))
             .build();
     HttpClient http = HttpClient.newHttpClient();
-    Await.until(
+    Polling.until(
         type,
         () -> http.send(request, HttpResponse.BodyHandlers.discarding()),
         it -> it.statusCode() < 300);

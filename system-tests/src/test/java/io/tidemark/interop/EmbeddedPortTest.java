@@ -3,6 +3,7 @@ package io.tidemark.interop;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.processes.ForkedJava;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ class EmbeddedPortTest {
     List<String> printed =
         Program.java(
                 Program.SMALL,
-                "target/clients/connector/*:" + System.getProperty("java.class.path"),
+                "target/clients/connector/*:" + ForkedJava.productionClassPath(),
                 Program.words(
                     "kafka/programs/ConnectorApplication.java %d %d %s",
                     ports.get(0), ports.get(1), Program.directory("embedded")))

@@ -8,6 +8,8 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
@@ -35,7 +37,7 @@ class ExactlyOnceTest {
   private static final List<String> INPUT = Numbers.from(1, 10_000 * KILLS);
 
   private final Random random = new Random(SEED);
-  private TidemarkBrokers brokers;
+  private ForkedCluster brokers;
   private Path state;
   private Program copier;
   private Program streams;
@@ -43,11 +45,11 @@ class ExactlyOnceTest {
   @BeforeEach
   void start() throws Exception {
     System.out.println("seed " + SEED);
-    brokers = new TidemarkBrokers(Program.SMALL);
+    brokers = KafkaTools.startTidemark();
     for (String topic : List.of("input", "copies", "words", "counts")) {
       brokers.createTopic(topic, topic.equals("words") ? 2 : 1);
     }
-    brokers.write("input", INPUT, "-X enable.idempotence=true");
+    Kcat.write(brokers, "input", INPUT, "-X enable.idempotence=true");
     state = Program.directory("state");
     startPrograms();
   }
@@ -84,7 +86,7 @@ class ExactlyOnceTest {
                 Duration.ofMillis(50),
                 new ProducerRecord<String, String>("words", "tide"))
             .to(Sink.foreach(producer::send))
-            .run(brokers.cluster().system());
+            .run(brokers.system());
     for (int kill = 0; kill < KILLS; kill++) {
       awaitProgress();
       if (kill % 3 == 1) {
@@ -92,7 +94,7 @@ class ExactlyOnceTest {
         streams.kill();
         startPrograms();
       } else {
-        brokers.cluster().nodes().start(killNode());
+        brokers.nodes().start(killNode());
       }
     }
     awaitProgress();
@@ -103,9 +105,9 @@ class ExactlyOnceTest {
 
     assertEquals(
         INPUT,
-        Await.until(
-            "the copies", () -> brokers.read("copies", ""), it -> it.size() >= INPUT.size()));
-    int words = brokers.read("words", "").size() + 2;
+        Polling.until(
+            "the copies", () -> Kcat.read(brokers, "copies", ""), it -> it.size() >= INPUT.size()));
+    int words = Kcat.read(brokers, "words", "").size() + 2;
     assertEquals(Numbers.from(1, words), countsAfter(words));
     System.out.printf(
         "%d kills: %d records copied, %d words counted%n", KILLS, INPUT.size(), words);
@@ -113,11 +115,11 @@ class ExactlyOnceTest {
 
   /** Adds a last line to each partition, and waits until both are counted. */
   private List<String> countsAfter(int words) throws Exception {
-    brokers.write("words", List.of("tide end0"), "-p 0");
-    brokers.write("words", List.of("tide end1"), "-p 1");
-    return Await.until(
+    Kcat.write(brokers, "words", List.of("tide end0"), "-p 0");
+    Kcat.write(brokers, "words", List.of("tide end1"), "-p 1");
+    return Polling.until(
             "the counts",
-            () -> brokers.read("counts", "-K ="),
+            () -> Kcat.read(brokers, "counts", "-K ="),
             it -> it.containsAll(List.of("end0=1", "end1=1", "tide=" + words)))
         .stream()
         .filter(it -> it.startsWith("tide="))
@@ -127,7 +129,7 @@ class ExactlyOnceTest {
 
   private int killNode() throws Exception {
     // With two nodes down, there would be no controller.
-    brokers.cluster().awaitNodes();
+    brokers.awaitNodes();
     return switch (random.nextInt(4)) {
       case 0 -> brokers.killCoordinator(TopicName.TRANSACTIONS, "copier");
       case 1 -> brokers.killCoordinator(TopicName.GROUPS, "counter");
@@ -139,7 +141,7 @@ class ExactlyOnceTest {
   private void awaitProgress() throws Exception {
     for (String group : List.of("copier", "counter")) {
       long before = brokers.committed(group);
-      Await.until(
+      Polling.until(
           "commits of " + group,
           () -> brokers.committed(group),
           it -> it > before || it == INPUT.size());

@@ -2,6 +2,8 @@ package io.tidemark.interop;
 
 import io.tidemark.cli.local.Directories;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.processes.Brokers;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +36,7 @@ final class KafkaBrokers implements Brokers {
           Program.java(jvm, KafkaTools.classPath(), Program.words("kafka.Kafka %s", settings)));
     }
     for (int id : IDS) {
-      Await.until(
+      Polling.until(
           "Kafka's start",
           () -> KafkaTools.run("kafka-cluster list-endpoints -b 127.0.0.1:%d", port(id)),
           it -> it.lines().filter(line -> line.contains("unfenced")).count() == IDS.size());

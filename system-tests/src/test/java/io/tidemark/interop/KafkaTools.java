@@ -1,5 +1,6 @@
 package io.tidemark.interop;
 
+import io.tidemark.processes.ForkedCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -33,6 +34,14 @@ final class KafkaTools {
       classPath = Program.start("kafka/install").result().get(0);
     }
     return classPath;
+  }
+
+  /** Installs the clients, and starts Tidemark's nodes for them with further JVM options. */
+  static ForkedCluster startTidemark(String... options) throws Exception {
+    classPath();
+    List<String> all = new ArrayList<>(Program.SMALL);
+    all.addAll(List.of(options));
+    return new ForkedCluster(all).withKafkaPorts().start();
   }
 
   private static List<String> command(String line, Object... values) throws IOException {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,15 +41,15 @@ class LeaderKillTest {
     String field = "\"partition\":" + partition;
     Callable<Long> count = () -> producer.lines().stream().filter(it -> it.contains(field)).count();
     long before = count.call();
-    Await.until("acknowledgements", count, it -> it > before + 200);
+    Polling.until("acknowledgements", count, it -> it > before + 200);
   }
 
   @Test
   void acknowledged_records_are_there_once_and_in_order() throws Exception {
-    try (TidemarkBrokers brokers = new TidemarkBrokers(Program.SMALL)) {
+    try (ForkedCluster brokers = KafkaTools.startTidemark()) {
       brokers.createTopic("verified", PARTITIONS);
       List<Written> acknowledged = writeWhileLeadersDie(brokers);
-      List<Written> read = parse(brokers.read("verified", "-J"), "payload");
+      List<Written> read = parse(Kcat.read(brokers, "verified", "-J"), "payload");
 
       assertTrue(new HashSet<>(read).containsAll(acknowledged), "acknowledged records are lost");
       assertEquals(read.size(), read.stream().map(Written::value).distinct().count());
@@ -61,7 +63,7 @@ class LeaderKillTest {
     }
   }
 
-  private static List<Written> writeWhileLeadersDie(TidemarkBrokers brokers) throws Exception {
+  private static List<Written> writeWhileLeadersDie(ForkedCluster brokers) throws Exception {
     // By itself the tool never retries, and so could not write a record twice.
     try (Program producer =
         KafkaTools.start(
@@ -72,7 +74,7 @@ class LeaderKillTest {
         int killed = brokers.killLeader("verified", partition);
         awaitMore(producer, partition);
         if (partition < PARTITIONS - 1) {
-          brokers.cluster().nodes().start(killed);
+          brokers.nodes().start(killed);
         }
       }
       return parse(producer.stop(), "value");

@@ -1,5 +1,9 @@
 package io.tidemark.interop;
 
+import io.tidemark.processes.Brokers;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.ForkedJava;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -30,10 +34,16 @@ public final class Performance {
   public static void main(String[] args) throws Exception {
     int rounds = Integer.parseInt(args[0]);
     try (Brokers kafka = new KafkaBrokers(JVM);
-        Brokers tidemark = new TidemarkBrokers(JVM, "tidemark.replication.flush=os")) {
+        Brokers tidemark = startTidemark()) {
       inTurns("write", 1, rounds, kafka, tidemark, Performance::write);
       inTurns("read", READ_WARM_UPS, rounds, kafka, tidemark, (it, round) -> read(it, rounds));
     }
+  }
+
+  private static Brokers startTidemark() throws Exception {
+    List<String> options = new ArrayList<>(JVM);
+    options.add("-Dtidemark.replication.flush=os");
+    return new ForkedCluster(ForkedJava.fullSpeed(), options).withKafkaPorts().start();
   }
 
   private static void inTurns(

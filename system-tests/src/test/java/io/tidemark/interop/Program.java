@@ -1,5 +1,6 @@
 package io.tidemark.interop;
 
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -81,7 +82,7 @@ final class Program implements AutoCloseable {
 
   /** Waits for its success, and returns its output. */
   List<String> result() throws IOException, InterruptedException {
-    if (!process.waitFor(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+    if (!process.waitFor(Polling.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
       kill();
       throw failure("did not end");
     }

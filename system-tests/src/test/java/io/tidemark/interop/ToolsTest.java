@@ -3,6 +3,8 @@ package io.tidemark.interop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.processes.Brokers;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +33,7 @@ class ToolsTest {
   @BeforeAll
   static void start() throws Exception {
     kafka = new KafkaBrokers(Program.SMALL);
-    tidemark = new TidemarkBrokers(Program.SMALL, "tidemark.controller.leader-balance-interval=1h");
+    tidemark = KafkaTools.startTidemark("-Dtidemark.controller.leader-balance-interval=1h");
   }
 
   @AfterAll
@@ -60,7 +62,7 @@ class ToolsTest {
     List<String> printed =
         step.group(4).equals("=>")
             ? both.call()
-            : Await.until(
+            : Polling.until(
                 line, both, it -> it.get(0).equals(it.get(1)) && isExpected.test(it.get(0)));
     System.out.printf("$ %s%n%s%n", line, printed.get(1));
     assertEquals(printed.get(0), printed.get(1), line);

@@ -4,21 +4,17 @@ import static io.tidemark.cluster.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.inspect.FoundEntry;
 import io.tidemark.inspect.StorageInspection;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -71,7 +67,7 @@ class WipedDisk {
           cluster.exit(wiped);
           await(writer.write(300));
           String before = directoryIdOf(wiped);
-          wipe(ConductedCluster.directoryOf(wiped));
+          Directories.delete(ConductedCluster.directoryOf(wiped));
           cluster.startAgain(wiped);
           cluster.awaitTopic(
               cluster.clientAt(others), TOPIC, it -> it.partitions().get(0).isr().size() == 3);
@@ -137,15 +133,5 @@ class WipedDisk {
             });
     votes.remove(-1);
     return votes;
-  }
-
-  private static void wipe(Path directory) throws IOException {
-    List<Path> content;
-    try (Stream<Path> all = Files.walk(directory)) {
-      content = new ArrayList<>(all.sorted(Comparator.reverseOrder()).toList());
-    }
-    for (Path path : content) {
-      Files.delete(path);
-    }
   }
 }

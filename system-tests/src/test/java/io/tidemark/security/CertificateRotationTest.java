@@ -5,17 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import akka.actor.testkit.typed.javadsl.TestProbe;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.channel.Port;
-import io.tidemark.cli.ForkedJava;
-import io.tidemark.cli.Main;
 import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.cli.local.NodeProcesses;
-import io.tidemark.cli.local.ProcessCluster;
-import io.tidemark.cli.local.Progress;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.NumberedRecords;
+import io.tidemark.processes.ForkedCluster;
+import io.tidemark.processes.Polling;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -26,7 +23,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -42,17 +38,10 @@ class CertificateRotationTest {
   @Test
   void certificates_are_replaced_under_load_without_a_failed_request() throws Exception {
     ClusterSecurity security = new ClusterSecurity(ClusterSecurity.Mode.TLS, dir);
-    List<String> options = options();
-    NodeProcesses nodes =
-        new NodeProcesses(
-            dir, 3, new NodeProcesses.Launch(ForkedJava.production(), Main.class, id -> options));
-    ProcessCluster cluster =
-        new ProcessCluster(
-            nodes, Progress.onStandardError(), security.ofClient(ClusterSecurity.ADMIN));
-    try {
-      cluster.awaitNodes();
-      await(cluster.client().createTopic("orders", 3, 3, Map.of()));
-      TopicDescription before = cluster.awaitInSync("topic ready", "orders");
+    try (ForkedCluster cluster =
+        new ForkedCluster(options()).start(security.ofClient(ClusterSecurity.ADMIN))) {
+      NodeProcesses nodes = cluster.nodes();
+      TopicDescription before = cluster.createTopic("orders", 3);
       NumberedRecords records =
           new NumberedRecords(cluster.system(), cluster.client(), "orders", 3);
       await(records.write(30));
@@ -80,12 +69,9 @@ class CertificateRotationTest {
       nodes.kill(restarted);
       await(records.write(30));
       nodes.start(restarted);
-      cluster.awaitInSync("node back", "orders");
+      cluster.awaitInSync("orders");
       records.assertAllThere();
       assertArteryCloses(security.tlsOf(ClusterSecurity.ADMIN), nodes.arteryPortOf(1));
-    } finally {
-      cluster.system().terminate();
-      nodes.discard();
     }
   }
 
@@ -110,7 +96,7 @@ class CertificateRotationTest {
         .toList();
   }
 
-  private static void awaitSerial(ProcessCluster cluster, SSLContext tls, long serial) {
+  private static void awaitSerial(ForkedCluster cluster, SSLContext tls, long serial) {
     List<Integer> ports = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
       ports.add(cluster.nodes().arteryPortOf(id));
@@ -118,14 +104,13 @@ class CertificateRotationTest {
         ports.add(cluster.nodes().portOf(id, port));
       }
     }
-    TestProbe.create(cluster.system())
-        .awaitAssert(
-            Duration.ofSeconds(60),
+    Polling.await("no port with the old certificate", Duration.ofSeconds(60))
+        .until(
             () -> {
               ports.removeIf(port -> serialAt(tls, port) == serial);
-              assertEquals(List.of(), ports, "ports with the old certificate");
-              return null;
-            });
+              return ports;
+            },
+            List::isEmpty);
   }
 
   private static long serialAt(SSLContext tls, int port) {

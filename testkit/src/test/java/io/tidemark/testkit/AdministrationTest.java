@@ -1,5 +1,7 @@
 package io.tidemark.testkit;
 
+import java.time.Duration;
+import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.Consumer;
@@ -45,11 +47,7 @@ class AdministrationTest {
     return stage.toCompletableFuture().get();
   }
 
-  private static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(50);
-    }
-  }
+private static void await(Callable<Boolean> condition) { Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(Duration.ofMinutes(3)).until(condition); }
 
   private UUID create(NewTopic topic) throws Exception {
     UUID id = get(admin.createTopic(topic));

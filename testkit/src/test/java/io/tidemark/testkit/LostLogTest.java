@@ -1,5 +1,6 @@
 package io.tidemark.testkit;
 
+import org.apache.commons.io.file.PathUtils;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.GroupDescription;
@@ -26,15 +27,9 @@ class LostLogTest {
         Path.of(TIDEMARK.node(1).settings().config().getString("tidemark.storage.directory"));
     String log = TestNodes.await(TIDEMARK.client().describeTopic(TOPIC)).topicId() + "-0";
     TIDEMARK.stop(1);
-    List<Path> files;
-    try (Stream<Path> all = Files.walk(dir)) {
-      files = all.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path file : files) {
-      if (dir.relativize(file).toString().contains(log)) {
-        Files.delete(file);
-      }
-    }
+    List<Path> folders;
+ try (Stream<Path> found = Files.find(dir, Integer.MAX_VALUE, (path, any) -> path.getFileName().toString().contains(log))) { folders = found.toList(); }
+ for (Path folder : folders) { PathUtils.delete(folder); }
     TIDEMARK.restart(1);
     TIDEMARK.leader(TOPIC, 0);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.journal.commit;
 
+import org.apache.commons.io.file.PathUtils;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.StorageMetrics;
@@ -53,11 +54,7 @@ class ManyIdsTest {
     try {
       assertEquals(List.of("written " + ids, "read " + ids), run(directory, ids, openFiles, limit));
     } finally {
-      try (Stream<Path> all = Files.walk(directory)) {
-        for (Path file : all.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
-      }
+      PathUtils.deleteDirectory(directory);
       Files.createDirectories(onDisk);
     }
   }

@@ -7,20 +7,21 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.accounts.AccountLoad;
 import io.tidemark.bench.accounts.AccountStore;
 import io.tidemark.bench.accounts.Accounts;
-import io.tidemark.cli.ForkedJava;
 import io.tidemark.cli.Main;
 import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
+import io.tidemark.processes.ForkedJava;
+import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -143,12 +144,12 @@ class RollingMigrationTest {
     await("new records", () -> numbers.progress() > before);
   }
 
-  private void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    while (!condition.getAsBoolean()) {
-      cluster.checkNodes();
-      assertTrue(System.nanoTime() < until, "waited two minutes for " + what);
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
+  private void await(String what, BooleanSupplier condition) {
+    Polling.await(what, Duration.ofMinutes(2))
+        .until(
+            () -> {
+              cluster.checkNodes();
+              return condition.getAsBoolean();
+            });
   }
 }

@@ -1,5 +1,6 @@
-package io.tidemark.cli;
+package io.tidemark.processes;
 
+import io.tidemark.cli.TrainingRun;
 import io.tidemark.cli.local.Directories;
 import java.io.File;
 import java.io.IOException;
@@ -37,11 +38,21 @@ public final class ForkedJava {
     makeOnce();
     List<String> command = java();
     command.addAll(
-        List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds=off", "-cp", productionPath()));
+        List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds=off", "-cp", archivePath()));
     return command;
   }
 
-  /** The same with test classes and test kits. */
+  /** The same with the JVM's own choice of compilers and collector, for measurements. */
+  public static List<String> fullSpeed() {
+    return List.of(java().get(0), "-cp", productionClassPath());
+  }
+
+  /** This JVM's class path without test classes and test kits. */
+  public static String productionClassPath() {
+    return productionEntries().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+  }
+
+  /** Like {@link #production}, with test classes and test kits. */
   public static List<String> tests() throws IOException, InterruptedException {
     List<String> command = production();
     String all = System.getProperty("java.class.path");
@@ -115,7 +126,7 @@ public final class ForkedJava {
   private static void run(String... arguments) throws IOException, InterruptedException {
     Path log = DIR.resolve("java.log");
     List<String> command = java();
-    command.addAll(List.of("-cp", productionPath()));
+    command.addAll(List.of("-cp", archivePath()));
     command.addAll(List.of(arguments));
     Process process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
@@ -128,7 +139,7 @@ public final class ForkedJava {
     }
   }
 
-  private static String productionPath() {
+  private static String archivePath() {
     return productionEntries()
         .map(entry -> Files.isDirectory(entry) ? jarOf(entry) : entry)
         .map(Path::toString)

@@ -1,11 +1,11 @@
-package io.tidemark.interop;
+package io.tidemark.processes;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** Three brokers with the IDs 1 to 3, each in a process of its own. */
-interface Brokers extends AutoCloseable {
+public interface Brokers extends AutoCloseable {
   List<Integer> IDS = List.of(1, 2, 3);
 
   /** The port for Kafka's clients. */
