@@ -1,6 +1,5 @@
 package io.tidemark.cluster;
 
-import org.apache.commons.io.file.PathUtils;
 import static io.tidemark.cluster.LocalCluster.hasLeader;
 import static io.tidemark.cluster.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,10 +10,10 @@ import io.tidemark.common.PartitionState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +104,4 @@ class LostDiskClusterTest {
   private static PartitionState only(TopicDescription topic) {
     return topic.partitions().get(0);
   }
-
-
 }

@@ -1,10 +1,6 @@
 package io.tidemark.entities;
 
-import org.awaitility.core.ConditionFactory;
-import java.util.Objects;
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -30,11 +26,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 
 /** Entities on the nodes of a test, which answer where they run. */
 final class Counters {
@@ -100,8 +98,18 @@ final class Counters {
   }
 
   /** Asks until there is an answer, or for a minute. */
-static Answer ask(ActorSystem<?> from, String entity) {
- return polling().alias("an answer of " + entity).ignoreExceptionsInstanceOf(CompletionException.class).until(() -> AskPattern.<Ask, Answer>ask(refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler()).toCompletableFuture().join(), Objects::nonNull); }
+  static Answer ask(ActorSystem<?> from, String entity) {
+    return polling()
+        .alias("an answer of " + entity)
+        .ignoreExceptionsInstanceOf(CompletionException.class)
+        .until(
+            () ->
+                AskPattern.<Ask, Answer>ask(
+                        refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler())
+                    .toCompletableFuture()
+                    .join(),
+            Objects::nonNull);
+  }
 
   static Map<String, Answer> askAll(ActorSystem<?> from) {
     Map<String, Answer> answers = new HashMap<>();
@@ -162,7 +170,16 @@ static Answer ask(ActorSystem<?> from, String entity) {
     await(() -> Cluster.get(node).selfMember().status() == MemberStatus.up());
   }
 
-static void await(BooleanSupplier condition) { polling().until(condition::getAsBoolean); }
+  static void await(BooleanSupplier condition) {
+    polling().until(condition::getAsBoolean);
+  }
 
-private static ConditionFactory polling() { return Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).atMost(Duration.ofMinutes(1)); }
+  private static ConditionFactory polling() {
+    return Awaitility.await()
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(Duration.ofMinutes(1));
+  }
 }

@@ -1,7 +1,5 @@
 package io.tidemark.kafka;
 
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,10 +10,12 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -204,5 +204,19 @@ class HostileClientTest {
   }
 
   /** The end of a connection is noticed a moment later. */
-private static void awaitRoom(String when) { Awaitility.await(when).pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(() -> { try (Socket socket = connect()) { ask(socket, 7); return !isClosed(socket); } }); }
+  private static void awaitRoom(String when) {
+    Awaitility.await(when)
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              try (Socket socket = connect()) {
+                ask(socket, 7);
+                return !isClosed(socket);
+              }
+            });
+  }
 }

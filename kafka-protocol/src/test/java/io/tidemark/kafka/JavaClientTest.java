@@ -1,6 +1,5 @@
 package io.tidemark.kafka;
 
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,6 +32,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +61,18 @@ class JavaClientTest {
     try (KafkaConsumer<String, String> consumer = consumer()) {
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
-      Awaitility.await(count + " records").pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(() -> { consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value())); return values.size(); }, size -> size >= count);
+      Awaitility.await(count + " records")
+          .pollInSameThread()
+          .dontCatchUncaughtExceptions()
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofMillis(1))
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> {
+                consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
+                return values.size();
+              },
+              size -> size >= count);
     }
     return values;
   }

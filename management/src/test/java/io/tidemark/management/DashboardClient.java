@@ -1,9 +1,5 @@
 package io.tidemark.management;
 
-import java.time.Duration;
-import org.awaitility.Awaitility;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.Http;
 import akka.http.javadsl.server.Route;
@@ -13,8 +9,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import java.util.function.Predicate;
+import org.awaitility.Awaitility;
 
 /** Uses the dashboard's API over HTTP. */
 record DashboardClient(int port) {
@@ -44,5 +41,13 @@ record DashboardClient(int port) {
     return JSON.readTree(send("GET", path).body());
   }
 
-void await(String path, Predicate<JsonNode> condition) { Awaitility.await(path).pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(Duration.ofMinutes(2)).until(() -> get(path), condition); }
+  void await(String path, Predicate<JsonNode> condition) {
+    Awaitility.await(path)
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(50))
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> get(path), condition);
+  }
 }

@@ -1,7 +1,5 @@
 package io.tidemark.management;
 
-import org.awaitility.core.ConditionFactory;
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,10 +29,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -71,9 +70,18 @@ class ManagementTest {
     return sums;
   }
 
-private Map<String, Double> await(Predicate<Map<String, Double>> condition) { return polling().until(() -> scrape(), condition); }
+  private Map<String, Double> await(Predicate<Map<String, Double>> condition) {
+    return polling().until(() -> scrape(), condition);
+  }
 
-private static ConditionFactory polling() { return Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(Duration.ofMinutes(1)); }
+  private static ConditionFactory polling() {
+    return Awaitility.await()
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(50))
+        .atMost(Duration.ofMinutes(1));
+  }
 
   @Test
   void the_sums_over_all_nodes_describe_the_cluster() throws Exception {
@@ -164,7 +172,9 @@ private static ConditionFactory polling() { return Awaitility.await().pollInSame
     TIDEMARK.heal();
   }
 
-private static void awaitStatus(String path, int status) { polling().alias(path + " answers " + status).until(() -> statusOf(path), it -> it == status); }
+  private static void awaitStatus(String path, int status) {
+    polling().alias(path + " answers " + status).until(() -> statusOf(path), it -> it == status);
+  }
 
   private static int statusOf(String path) throws IOException, InterruptedException {
     URI uri = URI.create("http://127.0.0.1:%d/%s".formatted(HTTP, path));

@@ -1,7 +1,5 @@
 package io.tidemark.projection;
 
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import akka.actor.typed.ActorSystem;
 import akka.projection.jdbc.javadsl.JdbcProjection;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -9,6 +7,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -16,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
+import org.awaitility.Awaitility;
 import org.h2.jdbcx.JdbcConnectionPool;
 
 /** A database in memory, for a test's read model and for the offsets of its projections. */
@@ -77,7 +77,15 @@ final class Database implements AutoCloseable {
   }
 
   /** Asks again until it holds. */
-List<String> await(String query, Predicate<List<String>> condition) { return Awaitility.await(query).pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).atMost(Duration.ofSeconds(TIMEOUT_SECONDS)).until(() -> rows(query), condition); }
+  List<String> await(String query, Predicate<List<String>> condition) {
+    return Awaitility.await(query)
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(Duration.ofSeconds(TIMEOUT_SECONDS))
+        .until(() -> rows(query), condition);
+  }
 
   static <T> T await(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);

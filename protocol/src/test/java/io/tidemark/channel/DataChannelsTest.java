@@ -1,6 +1,5 @@
 package io.tidemark.channel;
 
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -36,6 +35,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -120,7 +120,20 @@ class DataChannelsTest {
   }
 
   /** Sends until one comes through: the connection has to be made first. */
-private void awaitAnswer(DataChannels channels, ActorRef<ReplicaMessage> replica, TestProbe<Reply> probe) { Awaitility.await("an answer").pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).untilAsserted(() -> { channels.tell(replica, produce(-1, new byte[0], probe.getRef())); probe.receiveMessage(Duration.ofMillis(100)); }); }
+  private void awaitAnswer(
+      DataChannels channels, ActorRef<ReplicaMessage> replica, TestProbe<Reply> probe) {
+    Awaitility.await("an answer")
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> {
+              channels.tell(replica, produce(-1, new byte[0], probe.getRef()));
+              probe.receiveMessage(Duration.ofMillis(100));
+            });
+  }
 
   @Test
   void requests_and_answers_of_any_size_arrive_whole_and_each_senders_in_order() {

@@ -1,7 +1,5 @@
 package io.tidemark.testkit;
 
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.Consumer;
@@ -21,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -28,6 +27,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,7 +47,15 @@ class AdministrationTest {
     return stage.toCompletableFuture().get();
   }
 
-private static void await(Callable<Boolean> condition) { Awaitility.await().pollInSameThread().dontCatchUncaughtExceptions().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(Duration.ofMinutes(3)).until(condition); }
+  private static void await(Callable<Boolean> condition) {
+    Awaitility.await()
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(50))
+        .atMost(Duration.ofMinutes(3))
+        .until(condition);
+  }
 
   private UUID create(NewTopic topic) throws Exception {
     UUID id = get(admin.createTopic(topic));

@@ -1,6 +1,5 @@
 package io.tidemark.testkit;
 
-import org.apache.commons.io.file.PathUtils;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.GroupDescription;
@@ -8,10 +7,10 @@ import io.tidemark.client.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -28,8 +27,14 @@ class LostLogTest {
     String log = TestNodes.await(TIDEMARK.client().describeTopic(TOPIC)).topicId() + "-0";
     TIDEMARK.stop(1);
     List<Path> folders;
- try (Stream<Path> found = Files.find(dir, Integer.MAX_VALUE, (path, any) -> path.getFileName().toString().contains(log))) { folders = found.toList(); }
- for (Path folder : folders) { PathUtils.delete(folder); }
+    try (Stream<Path> found =
+        Files.find(
+            dir, Integer.MAX_VALUE, (path, any) -> path.getFileName().toString().contains(log))) {
+      folders = found.toList();
+    }
+    for (Path folder : folders) {
+      PathUtils.delete(folder);
+    }
     TIDEMARK.restart(1);
     TIDEMARK.leader(TOPIC, 0);
   }
