@@ -65,7 +65,7 @@
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A compiler that gets these from an earlier build, and makes them anew, ends with an exception. -->
+            <!-- A compiler that gets these from an earlier build, and generates them again, ends with an exception. -->
             <id>generated-sources</id>
             <phase>generate-sources</phase>
             <goals>

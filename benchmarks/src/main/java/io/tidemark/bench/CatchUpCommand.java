@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
           + " its disk, and restarts it: reports how fast it catches up, and what that costs the"
           + " writer.",
       "The time begins with the first bytes that the node gets, and ends when all its replicas are"
-          + " in sync. How long it took from when it was a member again until then is told beside."
+          + " in sync. How long it took from when it was a member again until then is reported, too."
     })
 final class CatchUpCommand implements Callable<Integer> {
   private static final String TOPIC = "catchup";

@@ -86,7 +86,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "Chooses the random faults (default: another one each time, which is told).")
+      description = "Chooses the random faults (default: another one each time, which is printed).")
   private long seed = System.nanoTime();
 
   private AccountStore store;

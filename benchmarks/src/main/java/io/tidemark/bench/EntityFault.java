@@ -34,7 +34,7 @@ enum EntityFault {
     }
   },
 
-  /** The node and the others do not hear each other; this process and the store hear all. */
+  /** The node and the others cannot reach each other; this process and the store reach all. */
   CUT {
     @Override
     void injectFault(BenchCluster bench, AccountLoad load, int node) {

@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * One damaged bit in a file of a replica, as a disk makes it: nobody is told.
+ * One damaged bit in a file of a replica, as a disk makes it: no error is reported.
  *
  * @param file a segment or a snapshot of the replica's log
  */

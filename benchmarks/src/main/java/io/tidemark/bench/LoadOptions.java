@@ -56,14 +56,14 @@ final class LoadOptions {
   private Acks parsedAcks;
 
   /**
-   * @param partitions unless it is told otherwise
+   * @param partitions the default
    */
   LoadOptions(int partitions) {
     this(partitions, 1_024);
   }
 
   /**
-   * @param partitions unless it is told otherwise
+   * @param partitions the default
    * @param size the same
    */
   LoadOptions(int partitions, int size) {

@@ -37,7 +37,7 @@ record RecordCountCheck(long lost, long duplicates) {
     return new RecordCountCheck(lost, Math.max(0, duplicates - tally.failed()));
   }
 
-  /** Fewer acks promise less: what is missing then is told, and is no fault. */
+  /** Fewer acks promise less: missing records are then reported, and are no fault. */
   void addTo(Figures figures, Acks acks, Tally tally) {
     figures
         .add("failed", "failed", tally.failed(), 0)

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/** Writes numbered records to the partitions in turn, until it is told to stop. */
+/** Writes numbered records to the partitions in turn, until it is stopped. */
 final class Writer {
   private static final int RANDOM_BYTES = 1 << 20;
   private static final long SEED = 20_231_103;

@@ -11,7 +11,7 @@ import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
 import java.util.function.LongConsumer;
 
-/** Persists one event after the other until it is told to stop. */
+/** Persists one event after the other until it is stopped. */
 final class Writer extends EventSourcedBehavior<Writer.Command, byte[], Long> {
   enum Command {
     WRITE,

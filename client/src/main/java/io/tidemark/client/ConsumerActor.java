@@ -287,7 +287,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   /**
-   * Ends the consumer, unless it was told to stop. In that case, a later command says when all
+   * Ends the consumer, unless it is already stopping. In that case, a later command says when all
    * offsets are committed.
    */
   private Behavior<Command> onStreamEnded(StreamEnded ended) {

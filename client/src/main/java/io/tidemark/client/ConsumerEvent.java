@@ -20,16 +20,16 @@ public sealed interface ConsumerEvent {
   /**
    * The log does not have the next offset to read, or no longer has it.
    *
-   * @param wanted the missing offset
+   * @param requested the missing offset
    * @param next the offset where reading continues
    */
-  record OutOfRange(TopicPartition partition, long wanted, long next) implements ConsumerEvent {}
+  record OutOfRange(TopicPartition partition, long requested, long next) implements ConsumerEvent {}
 
   /**
    * An unclean leader election removed records that had been read (KIP-320).
    *
-   * @param wanted the offset to be read next
+   * @param requested the offset to be read next
    * @param next the offset where reading continues: the first one with a different record
    */
-  record Truncated(TopicPartition partition, long wanted, long next) implements ConsumerEvent {}
+  record Truncated(TopicPartition partition, long requested, long next) implements ConsumerEvent {}
 }

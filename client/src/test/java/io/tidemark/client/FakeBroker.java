@@ -35,7 +35,7 @@ import java.util.UUID;
 
 /**
  * A broker without a log in the client's own actor system. It leads every partition of every topic,
- * and holds its answers back when it is told to.
+ * and holds its answers back on request.
  */
 final class FakeBroker {
   static final int MAX_BATCH_BYTES = 4_000;

@@ -120,7 +120,7 @@ class ProducerTest {
   @Test
   void a_single_record_is_sent_after_its_linger_time_regardless_of_scheduler_ticks()
       throws Exception {
-    // Nothing else can send it, as the system's own timers come after the test's patience.
+    // Nothing else can send it, as the system's own timers come after the test's timeout.
     ActorTestKit slow = ActorTestKit.create("slow", FakeBroker.config(SLOW_TICKS));
     try {
       FakeBroker other = new FakeBroker(slow.system(), 1);

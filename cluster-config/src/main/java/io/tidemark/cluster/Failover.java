@@ -11,8 +11,13 @@ import java.time.Instant;
  * @param address its {@code host:port}
  * @param silent true if its session timed out, false if its process ended
  * @param controllerId the active controller when this node read the decision; -1 if not known
- * @param away from the failure until other nodes may start the entities. Their start is not
+ * @param downtime from the failure until other nodes may start the entities. Their start is not
  *     included. For a silent node, the failure is its last contact with the quorum
  */
 public record Failover(
-    Instant at, int brokerId, String address, boolean silent, int controllerId, Duration away) {}
+    Instant at,
+    int brokerId,
+    String address,
+    boolean silent,
+    int controllerId,
+    Duration downtime) {}

@@ -26,7 +26,7 @@ public final class Failovers {
                     it.address(),
                     it.silent(),
                     it.controllerId(),
-                    it.away()))
+                    it.downtime()))
         .toList();
   }
 
@@ -35,8 +35,8 @@ public final class Failovers {
     return log.count();
   }
 
-  /** The sum of {@link Failover#away} over all of them. */
-  public Duration totalAway() {
-    return log.totalAway();
+  /** The sum of {@link Failover#downtime} over all of them. */
+  public Duration totalDowntime() {
+    return log.totalDowntime();
   }
 }

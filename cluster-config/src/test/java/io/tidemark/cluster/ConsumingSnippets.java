@@ -120,7 +120,7 @@ final class ConsumingSnippets {
         .withListener(
             event -> {
               if (event instanceof ConsumerEvent.OutOfRange gap) {
-                log.warn("{}: {} to {} are gone", gap.partition(), gap.wanted(), gap.next());
+                log.warn("{}: {} to {} are gone", gap.partition(), gap.requested(), gap.next());
               }
             });
   }

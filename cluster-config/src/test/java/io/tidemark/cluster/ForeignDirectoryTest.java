@@ -60,7 +60,7 @@ class ForeignDirectoryTest {
   }
 
   /**
-   * A cluster was set up anew at the same addresses, and a node gets its old disk back. Both logs
+   * A cluster was set up again at the same addresses, and a node gets its old disk back. Both logs
    * begin with the same epoch, so the leader cannot tell them apart.
    */
   @Test

@@ -103,7 +103,10 @@ class ReassignmentClusterTest {
     assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, refused.error());
   }
 
-  /** The brokers hear of a topic after the controllers: who asks them may be told that none is. */
+  /**
+   * The brokers learn of a topic after the controllers, so they may still report that it is
+   * unknown.
+   */
   @Test
   void a_topic_can_be_moved_as_soon_as_it_is_created() {
     for (int i = 0; i < 30; i++) {

@@ -80,7 +80,7 @@ class RetentionClusterTest {
 
   @Test
   void retention_gives_disk_space_back_on_all_replicas_and_the_rest_is_read_also_after_a_restart() {
-    // More than a producer has in flight: a replica that starts anew at the log's start can tell
+    // More than a producer has in flight: a replica that restarts at the log's start can tell
     // each of its retries from a gap.
     cluster.createTopic(TOPIC, 1, Map.of("retention-bytes", String.valueOf(4 << 20)));
     writeLargeRecords();

@@ -266,7 +266,7 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   /**
    * Akka removes a member only when it is unreachable, too, and would find that out much later. A
-   * member that lives is told of the quarantine as soon as it sends anything, and ends.
+   * member that lives learns of the quarantine as soon as it sends anything, and ends.
    */
   private void down(OtherMember fenced) {
     ExtendedActorSystem system = (ExtendedActorSystem) getContext().getSystem();

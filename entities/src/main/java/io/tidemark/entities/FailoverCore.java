@@ -29,7 +29,7 @@ final class FailoverCore {
   /** A member that the quorum counts as alive may be unreachable for so long. */
   static final long UNREACHABLE_NANOS = 20_000_000_000L;
 
-  /** Shorter waits are not told: for a quorum at the start, and later for a lease. */
+  /** Shorter waits are not logged: for a quorum at the start, and later for a lease. */
   private static final long START_NANOS = 10_000_000_000L;
 
   private static final long PAUSE_NANOS = 1_000_000_000;

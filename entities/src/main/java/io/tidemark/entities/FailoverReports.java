@@ -16,10 +16,10 @@ final class FailoverReports {
   static void report(FailoverTimes.Measured measured, FailoverLog failovers) {
     Broker node = measured.broker();
     int controller = measured.controllerId();
-    Duration away = Duration.ofNanos(measured.awayNanos());
+    Duration downtime = Duration.ofNanos(measured.downtimeNanos());
     failovers.add(
         new FailoverLog.Entry(
-            Instant.now(), node.id(), node.address(), node.expired(), controller, away));
+            Instant.now(), node.id(), node.address(), node.expired(), controller, downtime));
     LOG.warn(
         "Node {} ({}) was fenced by {}, because {}. Its entities were away for {} ms, and start on"
             + " other nodes now",
@@ -27,6 +27,6 @@ final class FailoverReports {
         node.address(),
         controller < 0 ? "the controller" : "the controller on node " + controller,
         node.expired() ? "it was silent" : "its process ended",
-        away.toMillis());
+        downtime.toMillis());
   }
 }

@@ -17,7 +17,7 @@ final class FailoverTimes {
   private static final long NOT_YET = Long.MAX_VALUE;
 
   /** A fail-over that is complete. */
-  record Measured(Broker broker, int controllerId, long awayNanos) {}
+  record Measured(Broker broker, int controllerId, long downtimeNanos) {}
 
   private static final class Failure {
     private long failedAt = NOT_YET;
@@ -104,9 +104,9 @@ final class FailoverTimes {
       Failure it = all.next();
       if (it.fenced != null && it.removedAt != NOT_YET) {
         all.remove();
-        long away = Math.max(0, it.removedAt - it.failedAt);
+        long downtime = Math.max(0, it.removedAt - it.failedAt);
         if (!it.left) {
-          complete.add(new Measured(it.fenced, it.controllerId, away));
+          complete.add(new Measured(it.fenced, it.controllerId, downtime));
         }
       }
     }

@@ -151,14 +151,17 @@ public final class TidemarkMetrics implements MeterBinder {
             "tidemark.entities.failovers",
             node.failovers(),
             FailoverLog::count,
-            it -> it.totalAway().toNanos(),
+            it -> it.totalDowntime().toNanos(),
             TimeUnit.NANOSECONDS)
         .description("Fail-overs of entities, and how long the entities were away")
         .register(registry);
     lastFailover(registry, "broker", "The node that was fenced", FailoverLog.Entry::brokerId);
     lastFailover(registry, "controller", "The node that decided", FailoverLog.Entry::controllerId);
     lastFailover(
-        registry, "away.seconds", "Time without the entities", it -> it.away().toMillis() / 1e3);
+        registry,
+        "away.seconds",
+        "Time without the entities",
+        it -> it.downtime().toMillis() / 1e3);
   }
 
   private void lastFailover(

@@ -164,7 +164,7 @@ class DashboardApiTest {
         .failovers()
         .add(new FailoverLog.Entry(Instant.now(), 3, "n3:1", false, 1, Duration.ofMillis(750)));
 
-    ada.await("status", it -> it.at("/failovers/0/awayMs").asInt() == 750);
+    ada.await("status", it -> it.at("/failovers/0/downtimeMs").asInt() == 750);
     assertTrue(registry.scrape().contains("tidemark_entities_failovers_seconds_sum 0.75"));
     assertTrue(registry.scrape().contains("tidemark_entities_last_failover_broker 3"));
   }

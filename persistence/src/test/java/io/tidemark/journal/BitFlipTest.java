@@ -234,7 +234,7 @@ class BitFlipTest {
   }
 
   /**
-   * @param reported whether it is told anyway that the last writes may be lost
+   * @param reported whether it is reported anyway that the last writes may be lost
    */
   private Outcome outcome(SegmentLogs logs, String id, boolean reported, String context)
       throws IOException {

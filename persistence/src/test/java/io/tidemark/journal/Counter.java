@@ -8,7 +8,7 @@ import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 
-/** Persists each text it is told and answers with the number of texts so far. */
+/** Persists each text that it receives and answers with the number of texts so far. */
 final class Counter extends EventSourcedBehavior<Counter.Command, String, Long> {
   interface Command {}
 

@@ -119,7 +119,7 @@ class EventCodecTest {
     EntryFormat.seal(entry, 0, 0, 0);
 
     int ofBytes = EntryFormat.crc(entry, 0, entry.remaining(), 0);
-    assertNotEquals(ofBytes, entry.getInt(EntryFormat.CRC), "the damage was summed anew");
+    assertNotEquals(ofBytes, entry.getInt(EntryFormat.CRC), "the damage got a new checksum");
   }
 
   @Test

@@ -92,7 +92,7 @@ class RemovedDirectoryTest {
     counter.tell(new Counter.Add("first", probe.ref()));
     assertEquals(1, probe.receiveMessage(LONG));
 
-    Files.move(directory, parent.resolve("aside"));
+    Files.move(directory, parent.resolve("moved"));
     Files.createDirectory(directory);
     Files.createFile(directory.resolve("lock"));
     awaitRefused();

@@ -148,7 +148,7 @@ final class SimulatedStorage {
     for (ExpectedLog log : expected.values()) {
       boolean complete = directory.isComplete(OS_JOURNAL) && !missing.contains(log.id);
       if (OS.contains(log.id) && !complete) {
-        // Whoever must know is told, and has it filled again.
+        // The owner is notified, and has it filled again.
         log.acknowledged = Math.min(log.acknowledged, log.promised);
       }
       unopened.add(log.id);

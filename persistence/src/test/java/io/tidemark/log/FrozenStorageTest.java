@@ -36,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A storage directory of the first version, which all later ones read. With {@code
- * -Dtidemark.formats=write} it is written anew, which is right only as long as no release has these
- * formats.
+ * -Dtidemark.formats=write} it is written again, which is right only as long as no release has
+ * these formats.
  */
 class FrozenStorageTest {
   private static final Path FILE = Path.of("src/test/resources/formats/version-1.zip");

@@ -17,8 +17,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Mutual TLS 1.3 with the keys of Artery's engine provider. Each connection asks the provider anew,
- * so it gets rotated certificates as Artery does.
+ * Mutual TLS 1.3 with the keys of Artery's engine provider. Each connection asks the provider
+ * again, so it gets rotated certificates as Artery does.
  */
 final class Certificates {
   private static final String PROVIDER = "akka.remote.artery.ssl.ssl-engine-provider";

@@ -98,7 +98,7 @@ public interface BrokerApi {
   void describeReplica(
       Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer);
 
-  /** The state of this broker and its replicas. Authorize whoever gets to see it. */
+  /** The state of this broker and its replicas. Authorize each caller that sees it. */
   void status(Consumer<BrokerStatus> answer);
 
   /**

@@ -16,7 +16,7 @@ public sealed interface CoordinatorEffect<A, R> {
   /** Reads committed records from this offset on; −1 for the log's start. */
   record Read<A, R>(long offset) implements CoordinatorEffect<A, R> {}
 
-  /** Sends a request to whoever handles it. Report exactly one answer with {@code answered}. */
+  /** Sends a request to its handler. Report exactly one answer with {@code answered}. */
   record Ask<A, R>(long requestId, Request<?> request) implements CoordinatorEffect<A, R> {}
 
   record Reply<A, R>(long token, A response) implements CoordinatorEffect<A, R> {}

@@ -221,7 +221,7 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_damaged_log_is_not_set_aside_by_metadata_that_are_older_than_the_newest() {
+  void a_damaged_log_is_not_quarantined_by_metadata_that_are_older_than_the_newest() {
     List<Integer> both = List.of(SELF, 4);
     PartitionState abandoned =
         new PartitionState(

@@ -51,7 +51,7 @@ class LogRepairsTest {
   }
 
   @Test
-  void a_replica_stays_offline_until_its_damaged_log_is_set_aside() {
+  void a_replica_stays_offline_until_its_damaged_log_is_quarantined() {
     repairs.found(ID);
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
 

@@ -100,7 +100,7 @@ final class QuorumSimulation {
   double dropped;
   double duplicated;
 
-  /** How likely a member crashes just after it promised or told something. */
+  /** How likely a member crashes just after it promised or sent something. */
   double crashHazard;
 
   /** How likely no snapshot comes when one is due. */

@@ -47,7 +47,7 @@ public final class SimQuorum {
     return new QuorumCore(me, settings, roles);
   }
 
-  /** Goes to any epoch that it hears of. */
+  /** Goes to any epoch that it learns of. */
   public static QuorumCore believingAnyEpoch(QuorumMember me, QuorumSettings settings) {
     Roles roles =
         new Roles(me, settings) {

@@ -68,7 +68,9 @@ final class SimulatedDisk {
     return found.isEmpty() ? ByteBuffer.allocate(0) : RecordBatches.join(found);
   }
 
-  /** What is at that offset, told apart from anything else that may be there; null for nothing. */
+  /**
+   * What is at that offset, distinguished from anything else that may be there; null for nothing.
+   */
   String identity(long offset) {
     var entry = batches.floorEntry(offset);
     if (entry == null || entry.getValue().nextOffset() <= offset) {

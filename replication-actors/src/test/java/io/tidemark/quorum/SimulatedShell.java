@@ -75,7 +75,7 @@ final class SimulatedShell {
     }
   }
 
-  /** Whoever has moved is reached by those only who know where it is now. */
+  /** A member that has moved is reached only by those that know its new address. */
   private boolean knowsAddress(Node by, int to) {
     return simulation.node(to).member.address().equals(by.core.addressOf(to));
   }

@@ -62,7 +62,7 @@ class SnapshotTest {
     return member.give(new QuorumInput.Answered(id, response));
   }
 
-  /** Member 1 follows 2, which has just told it that its log starts behind member 1's end. */
+  /** Member 1 follows 2, which has just answered that its log starts behind member 1's end. */
   private static LoneMember sentToTheSnapshot() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 2), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();

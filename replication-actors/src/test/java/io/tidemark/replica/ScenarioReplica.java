@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** One replica of a scenario: a core and its disk, and what it is told of the world. */
+/** One replica of a scenario: a core and its disk, and the metadata that it receives. */
 public final class ScenarioReplica {
   public final int id;
   public final ScenarioDisk disk = new ScenarioDisk();

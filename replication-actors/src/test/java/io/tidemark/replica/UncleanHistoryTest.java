@@ -80,7 +80,9 @@ class UncleanHistoryTest {
     assertEquals("8@1 new3", ScenarioBatches.records(scenario.fetchedBy(read).records()).get(0));
   }
 
-  /** It began anew where another leader's log began, and had fetched nothing from there yet. */
+  /**
+   * It restarted its log where another leader's log began, and had fetched nothing from there yet.
+   */
   @Test
   void an_empty_log_that_starts_behind_the_leaders_is_filled_from_the_leaders_start() {
     a.startingAt(8);
@@ -93,7 +95,7 @@ class UncleanHistoryTest {
     assertEquals(acknowledged, a.log());
   }
 
-  /** Scenario 34: the new leader has not heard that records were deleted. */
+  /** Scenario 34: the new leader has not learned that records were deleted. */
   @Test
   void s34_a_replica_in_sync_stays_complete_when_all_its_records_were_deleted_on_purpose() {
     ReplicaScenario three = new ReplicaScenario(A, B, C);

@@ -112,7 +112,7 @@ class CatchUpSchedulerTest {
   }
 
   /**
-   * Each asks when it was told to, holds its turn for a while, and some are gone without a word.
+   * Each asks at its assigned time, holds its turn for a while, and some are gone without a word.
    */
   @Test
   void every_replica_gets_a_turn() {

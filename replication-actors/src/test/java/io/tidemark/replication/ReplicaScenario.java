@@ -128,13 +128,15 @@ public final class ReplicaScenario {
     return now;
   }
 
-  /** The controller (re)writes the leader and the ISR; whoever is up and connected hears of it. */
+  /**
+   * The controller (re)writes the leader and the ISR; each running, connected replica learns of it.
+   */
   public void elect(int leader, int leaderEpoch, Integer... isr) {
     decide(leader, leaderEpoch, isr);
     sendViews();
   }
 
-  /** Like {@link #elect}, but nobody has heard of it yet. */
+  /** Like {@link #elect}, but no replica has learned of it yet. */
   public void decide(int leader, int leaderEpoch, Integer... isr) {
     state =
         new PartitionState(

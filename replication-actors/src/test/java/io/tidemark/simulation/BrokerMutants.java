@@ -64,7 +64,7 @@ final class BrokerMutants {
     }
   }
 
-  /** The controller does not hear of a log that failed, and counts on its replica. */
+  /** The controller does not learn of a log that failed, and counts on its replica. */
   static final class LogFailureNotReported extends Rules {
     @Override
     BrokerCore broker(BrokerCore.Setup setup) {
@@ -82,8 +82,8 @@ final class BrokerMutants {
     }
   }
 
-  /** A damaged log is thrown away before the controller has stopped to count on it. */
-  static final class DamagedLogThrownAwayTooEarly extends Rules {
+  /** A damaged log is deleted before the controller has stopped to count on it. */
+  static final class DamagedLogDeletedTooEarly extends Rules {
     @Override
     BrokerCore broker(BrokerCore.Setup setup) {
       return new BrokerCore(setup) {

@@ -279,7 +279,7 @@ final class BrokerShell {
     node.after(
         sim.chance.below(3 * MS),
         Kind.DISK,
-        "a damaged log is set aside",
+        "a damaged log is quarantined",
         () -> {
           quarantining.remove(partition);
           node.quarantineLog(partition);

@@ -143,7 +143,7 @@ final class Clients {
     return null;
   }
 
-  /** Lets go of some of what is committed, by what its leader is said to be. */
+  /** Lets go of some of what is committed, at the leader that the metadata names. */
   void deleteRecords(PartitionId id) {
     PartitionState state = sim.invariants.partition(id).state();
     if (state == null || state.leader() < 0) {

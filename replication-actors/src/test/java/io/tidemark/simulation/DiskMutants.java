@@ -46,7 +46,7 @@ final class DiskMutants {
   }
 
   /** A log that was removed is taken for one that never was. */
-  static final class RemovedLogTakenForNew extends Rules {
+  static final class RemovedLogTreatedAsNew extends Rules {
     @Override
     List<PartitionId> missing(Node node) {
       return List.of();

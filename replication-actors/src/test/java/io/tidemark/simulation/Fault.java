@@ -35,7 +35,7 @@ record Fault(int index, long step, Kind kind, long salt) {
     STORM,
     SLOW_NODE,
     PAUSE,
-    FALSE_ALARM,
+    FALSE_SUSPICION,
     CLOCK_JUMP,
     CLOCK_DRIFT,
     MISDIRECT,

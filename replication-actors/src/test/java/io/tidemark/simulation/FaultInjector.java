@@ -116,7 +116,7 @@ final class FaultInjector {
             () -> faults.left(node));
       }
       case ISOLATE, ISOLATE_LEADER, ISOLATE_CONTROLLER -> isolate(node);
-      case FALSE_ALARM -> {
+      case FALSE_SUSPICION -> {
         Node by = any();
         if (!by.isUp() || by == node) {
           return false;

@@ -35,7 +35,7 @@ final class FaultPlan {
           Kind.STORM,
           Kind.SLOW_NODE,
           Kind.PAUSE,
-          Kind.FALSE_ALARM,
+          Kind.FALSE_SUSPICION,
           Kind.LAG_BEFORE_CRASH,
           Kind.LAG_BEFORE_CRASH,
           Kind.LAG_BEFORE_CRASH,
@@ -86,7 +86,7 @@ final class FaultPlan {
           Kind.PAUSE,
           Kind.PAUSE,
           Kind.PAUSE,
-          Kind.FALSE_ALARM,
+          Kind.FALSE_SUSPICION,
           Kind.OVERRULED_CONTROLLER);
 
   private FaultPlan() {}

@@ -27,7 +27,7 @@ final class FollowerMutants {
         send.requestId(), send.to(), Requests.withoutLastEpoch((FetchRequest) send.request()));
   }
 
-  /** Before KIP-101: whoever begins to follow cuts its log to its high watermark. */
+  /** Before KIP-101: a new follower truncates its log to its high watermark. */
   static final class HighWatermarkTruncation extends Rules {
     private final Map<ReplicaShell, Integer> epochs = new IdentityHashMap<>();
 

@@ -24,7 +24,7 @@ final class Invariants {
     this.quorum = new QuorumWatch(sim, this);
   }
 
-  /** All that is committed of the metadata, whoever knows it. */
+  /** All committed metadata, even if no node knows it. */
   MetadataImage image() {
     return image;
   }
@@ -102,7 +102,7 @@ final class Invariants {
     node.registered(broker.incarnation());
   }
 
-  /** Whoever may have lost records has to get them again before it counts. */
+  /** A replica that may have lost records has to get them again before it counts. */
   private void isNotTrusted(Node node, PartitionId id) {
     boolean removed = node.removed().contains(id);
     if (!node.isUnclean() && !removed) {

@@ -19,7 +19,7 @@ import io.tidemark.replication.ReplicaEffect.Answer;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
 
-/** How a leader, and whoever makes one, can go wrong: in what it commits, and in whom it counts. */
+/** How a leader, and its election, can go wrong: in what it commits, and in whom it counts. */
 final class LeaderMutants {
   private LeaderMutants() {}
 
@@ -109,7 +109,7 @@ final class LeaderMutants {
     }
   }
 
-  /** Whoever reaches a replica is taken to mean it. */
+  /** A replica accepts every request that reaches it as its own. */
   static final class TopicIdIgnored extends Rules {
     @Override
     void input(ReplicaShell replica, ReplicaInput input) {

@@ -52,8 +52,8 @@ final class LeaseMutants {
     }
   }
 
-  /** Whoever is reported dead is taken for dead at once. */
-  static final class ReportBelieved extends Rules {
+  /** A broker that is reported dead counts as dead at once. */
+  static final class ReportAccepted extends Rules {
     @Override
     EndedSessions endedSessions(long sessionNanos) {
       return new EndedSessions(sessionNanos) {

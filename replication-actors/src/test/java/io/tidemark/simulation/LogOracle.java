@@ -98,7 +98,7 @@ final class LogOracle {
     long identity = batch.producerId() << 16 | batch.producerEpoch();
     SimulatedBatch last = newest.put(identity, batch);
     if (last == null || last.end() <= deletedTo) {
-      // Whoever never had the deleted records knows nothing of their producers.
+      // A replica that never had the deleted records knows nothing of their producers.
       return;
     }
     long expected = last.lastSequence() + 1;

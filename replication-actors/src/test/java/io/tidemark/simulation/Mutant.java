@@ -12,7 +12,7 @@ enum Mutant {
   COMMIT_PREVIOUS_EPOCH(QuorumMutants.CommitPreviousEpoch::new),
   REMOVED_VOTER_STANDS_DOWN(QuorumMutants.RemovedVoterStandsDown::new),
   REMOVAL_WITHOUT_MAJORITY(QuorumMutants.RemovalWithoutMajority::new),
-  ANY_EPOCH_BELIEVED(QuorumMutants.AnyEpochBelieved::new),
+  ANY_EPOCH_ACCEPTED(QuorumMutants.AnyEpochAccepted::new),
   SNAPSHOT_EPOCH_FORGOTTEN(QuorumMutants.SnapshotEpochForgotten::new),
   ISR_EXPAND_WITHOUT_EPOCH_START(LeaderMutants.ExpandWithoutEpochStart::new),
   HW_IGNORES_PENDING_ISR(LeaderMutants.IgnorePendingIsr::new),
@@ -25,15 +25,15 @@ enum Mutant {
   DUPLICATE_ACKED_BEFORE_HW(LeaderMutants.DuplicateAckedBeforeCommit::new),
   FETCH_POSITION_COUNTS_AS_ACK(DiskMutants.FetchPositionCountsAsAck::new),
   TOPIC_ID_IGNORED(LeaderMutants.TopicIdIgnored::new),
-  REMOVED_LOG_TAKEN_FOR_NEW(DiskMutants.RemovedLogTakenForNew::new),
+  REMOVED_LOG_TREATED_AS_NEW(DiskMutants.RemovedLogTreatedAsNew::new),
   LEAD_AGAIN_AFTER_LOG_FAILURE(BrokerMutants.LeadAgainAfterLogFailure::new),
   LOG_FAILURE_ENDS_HEARTBEATS(BrokerMutants.LogFailureEndsHeartbeats::new),
   LOG_FAILURE_NOT_REPORTED(BrokerMutants.LogFailureNotReported::new),
-  DAMAGED_LOG_THROWN_AWAY_TOO_EARLY(BrokerMutants.DamagedLogThrownAwayTooEarly::new),
+  DAMAGED_LOG_DELETED_TOO_EARLY(BrokerMutants.DamagedLogDeletedTooEarly::new),
   REFUSED_PROPOSAL_FORGOTTEN(LeaderMutants.ForgetRefusedProposal::new),
   LATEST_OFFSET_UNCONFIRMED(LeaderMutants.AnswerUnconfirmed::new),
   LOG_START_KEPT_AFTER_UNCLEAN_ELECTION(UncleanElectionMutants.KeepLogStart::new),
-  OLD_COORDINATOR_BELIEVED(TransactionMutants.OldCoordinatorBelieved::new, Profile.SCRIPTED),
+  OLD_COORDINATOR_ACCEPTED(TransactionMutants.OldCoordinatorAccepted::new, Profile.SCRIPTED),
   STABLE_AT_APPEND(TransactionMutants.StableAtAppend::new, Profile.TRANSACTIONS),
   MARKER_CONFIRMED_AT_APPEND(TransactionMutants.MarkerConfirmedAtAppend::new, Profile.TRANSACTIONS),
   NO_EPOCH_BUMP(TransactionMutants.NoEpochBump::new, Profile.TRANSACTIONS),
@@ -49,7 +49,7 @@ enum Mutant {
       TransactionMutants.OpenTransactionForgotten::new, Profile.TRANSACTIONS),
   LEASE_FROM_ANSWER(LeaseMutants.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMutants.Unconfirmed::new, Profile.LEASES),
-  LEASE_REPORT_BELIEVED(LeaseMutants.ReportBelieved::new, Profile.LEASES);
+  LEASE_REPORT_ACCEPTED(LeaseMutants.ReportAccepted::new, Profile.LEASES);
 
   private final Supplier<Rules> rules;
 

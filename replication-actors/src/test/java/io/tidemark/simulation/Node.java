@@ -117,7 +117,7 @@ final class Node {
     return logs.computeIfAbsent(partition, SimulatedLog::new);
   }
 
-  /** Whether acknowledged records may be gone, and nobody has been told so yet. */
+  /** Whether acknowledged records may be gone, and that has not been reported yet. */
   boolean isUnclean() {
     return unclean;
   }

@@ -36,7 +36,7 @@ record Options(
 
   private static final BigInteger LARGEST = BigInteger.ONE.shiftLeft(63);
 
-  /** Told to the user in one line. */
+  /** Printed in one line. */
   static final class UsageException extends Exception {
     UsageException(String message) {
       super(message);

@@ -293,7 +293,7 @@ class PartitionTransactionsTest {
    */
   @Test
   void the_test_detects_a_leader_that_trusts_an_old_coordinator() {
-    mutant = Mutant.OLD_COORDINATOR_BELIEVED;
+    mutant = Mutant.OLD_COORDINATOR_ACCEPTED;
     aHasAnOpenTransactionInPartitionZero();
 
     assertThrows(AssertionError.class, this::t13_the_marker_of_an_old_coordinator_is_refused);

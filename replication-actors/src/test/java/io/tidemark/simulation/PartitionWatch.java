@@ -50,7 +50,7 @@ final class PartitionWatch {
     return history > 0;
   }
 
-  /** Whether what was told in that leader epoch has to stay true. */
+  /** Whether the responses of that leader epoch have to stay true. */
   boolean holdsSince(int leaderEpoch) {
     return !undecided && leaderEpoch >= history;
   }

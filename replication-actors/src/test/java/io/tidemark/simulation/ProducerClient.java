@@ -24,7 +24,7 @@ final class ProducerClient implements SimProducer.Shell {
   private static final long TICK = 40 * MS;
   private static final long PRODUCER_ID_TIMEOUT = 500 * MS;
 
-  /** What a producer was told in a leader epoch: this value is at that offset. */
+  /** An acknowledgement to a producer in a leader epoch: this value is at that offset. */
   record Receipt(PartitionId partition, long offset, long value, int leaderEpoch) {}
 
   private final Simulation sim;
@@ -43,8 +43,8 @@ final class ProducerClient implements SimProducer.Shell {
   private boolean ticking;
 
   /**
-   * By partition and base offset: the leader epoch of the latest answer. A success may be told long
-   * after its own answer, when the batches before it are settled.
+   * By partition and base offset: the leader epoch of the latest answer. A success may be reported
+   * long after its own answer, when the batches before it are settled.
    */
   private final Map<Integer, TreeMap<Long, Integer>> epochs = new HashMap<>();
 

@@ -36,7 +36,7 @@ final class QuorumMutants {
   }
 
   /** An epoch counts because somebody names it. */
-  static final class AnyEpochBelieved extends Rules {
+  static final class AnyEpochAccepted extends Rules {
     @Override
     QuorumCore quorum(QuorumMember member, QuorumSettings settings) {
       return SimQuorum.believingAnyEpoch(member, settings);

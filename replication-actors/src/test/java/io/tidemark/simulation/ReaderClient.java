@@ -168,7 +168,8 @@ final class ReaderClient implements SimReader.Shell {
     } else if (onlyBroker < 0 && !sim.invariants.partition(id).ghost().isDeleted(requestedOffset)) {
       throw new Violation(
           "8",
-          "a reader at %d of %s is told that it is out of range".formatted(requestedOffset, id));
+          "a reader at %d of %s gets the response that it is out of range"
+              .formatted(requestedOffset, id));
     }
     onlyBroker = -1;
     core = newCore();
@@ -184,7 +185,9 @@ final class ReaderClient implements SimReader.Shell {
     sim.coverage.count("reader-truncated");
     if (!sim.invariants.partition(id).wasUnclean()) {
       throw new Violation(
-          "8", "a reader at %d is told that %s diverges at %d".formatted(offset, id, divergesAt));
+          "8",
+          "a reader at %d gets the response that %s diverges at %d"
+              .formatted(offset, id, divergesAt));
     }
     offset = divergesAt;
     lastEpoch = epoch;

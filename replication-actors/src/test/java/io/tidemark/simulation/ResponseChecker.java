@@ -15,7 +15,7 @@ import io.tidemark.record.RecordBatch;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Holds what clients are told against what is true. */
+/** Compares the responses to clients with the true state. */
 final class ResponseChecker {
   private final Simulation sim;
   private final Map<PartitionId, Map<Long, Long>> values = new HashMap<>();
@@ -103,7 +103,7 @@ final class ResponseChecker {
 
   /**
    * A reader sees what is committed, and nothing twice or out of order. What it read before is a
-   * part of the same log, or it was told that an unclean leader has another one (KIP-320).
+   * part of the same log, or it has learned that an unclean leader has another one (KIP-320).
    *
    * @param lastEpoch of the record before the expected offset; −1 when it has read none, or when
    *     the replica that answered cannot compare it
@@ -111,7 +111,7 @@ final class ResponseChecker {
   void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
     PartitionWatch watch = sim.invariants.partition(id);
     SimulatedBatch before = lastEpoch < 0 ? null : watch.ghost().at(expected - 1);
-    // The reader's epoch may be newer: it was told of one that wrote nothing.
+    // The reader's epoch may be newer: it has learned of one that wrote nothing.
     if (before != null && before.epoch() > lastEpoch) {
       throw new Violation(
           "8",
@@ -137,11 +137,11 @@ final class ResponseChecker {
     PartitionWatch watch = sim.invariants.partition(id);
     if (!watch.wasUnclean() && !watch.ghost().isAnyDeleted()) {
       throw new Violation(
-          "14", "producer %d was told offset %d after %d".formatted(producer, offset, before));
+          "14", "producer %d received offset %d after %d".formatted(producer, offset, before));
     }
   }
 
-  /** Each record that was acknowledged is where its producer was told. */
+  /** Each record that was acknowledged is at the offset that its producer received. */
   void check(ProducerClient.Receipt receipt) {
     PartitionWatch watch = sim.invariants.partition(receipt.partition());
     if (!watch.holdsSince(receipt.leaderEpoch())) {

@@ -45,12 +45,12 @@ class Rules {
     return new QuorumCore(member, settings);
   }
 
-  /** Whether whoever writes is told before the disk has it, so that any crash may take it away. */
+  /** Whether a write is acknowledged before the disk has it, so that any crash may take it away. */
   boolean acknowledgesEarly(Node node, SimulatedLog log, LogEvent event) {
     return false;
   }
 
-  /** What a replica is told of its log. */
+  /** The state of its log that a replica receives. */
   LogState reported(LogState log) {
     return log;
   }
@@ -60,7 +60,7 @@ class Rules {
     return metadataLog;
   }
 
-  /** What a quorum member is told of its log. */
+  /** The state of its log that a quorum member receives. */
   LogState metadata(LogState log) {
     return log;
   }

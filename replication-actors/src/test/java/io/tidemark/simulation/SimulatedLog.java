@@ -15,7 +15,8 @@ import java.util.List;
  * One log on a disk: its events, of which the last one may be on its way, and of which only a part
  * may be flushed.
  *
- * <p>Invariant: flushed ≤ written ≤ begun ≤ written + 1. Whoever wrote was told of what is written.
+ * <p>Invariant: flushed ≤ written ≤ begun ≤ written + 1. All that is written was acknowledged to
+ * the writer.
  */
 final class SimulatedLog {
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -114,7 +115,7 @@ final class SimulatedLog {
   /**
    * The power fails: what was not flushed is there up to some event.
    *
-   * @return whether something is gone that the writer was told of
+   * @return whether something is gone that was acknowledged to the writer
    */
   boolean losePower(SeededRandom chance) {
     int keep = flushed + chance.below(events.size() - flushed + 1);

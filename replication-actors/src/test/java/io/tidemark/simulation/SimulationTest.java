@@ -186,10 +186,10 @@ class SimulationTest {
           Map.entry(Mutant.FOLLOWER_HW_FROM_DIVERGING_RESPONSE, 43L),
           Map.entry(Mutant.STALE_ALTER_PARTITION, 22L),
           Map.entry(Mutant.TOPIC_ID_IGNORED, 58L),
-          Map.entry(Mutant.REMOVED_LOG_TAKEN_FOR_NEW, 40L),
+          Map.entry(Mutant.REMOVED_LOG_TREATED_AS_NEW, 40L),
           Map.entry(Mutant.LEAD_AGAIN_AFTER_LOG_FAILURE, 122L),
           Map.entry(Mutant.LOG_FAILURE_ENDS_HEARTBEATS, 24L),
-          Map.entry(Mutant.DAMAGED_LOG_THROWN_AWAY_TOO_EARLY, 106L),
+          Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 106L),
           Map.entry(Mutant.OLDER_TRANSACTION_JOINED, 61L),
           Map.entry(Mutant.LEASE_FROM_ANSWER, 20L));
 

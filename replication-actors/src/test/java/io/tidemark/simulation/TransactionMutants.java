@@ -67,7 +67,7 @@ final class TransactionMutants {
     return log.with(new Transactions(t.open(), t.markers(), t.recent(), t.undoableFrom(), aborted));
   }
 
-  static final class OldCoordinatorBelieved extends OtherRequests {
+  static final class OldCoordinatorAccepted extends OtherRequests {
     @Override
     ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request) {
       return request instanceof WriteMarkerRequest it

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the first version wrote is read by all later ones: a record or message of each kind, and
- * what it said. With {@code -Dtidemark.formats=write} the file is written anew, which is right only
- * as long as no release has these formats.
+ * What the first version wrote is read by all later ones: a record or message of each kind, and its
+ * values. With {@code -Dtidemark.formats=write} the file is written again, which is right only as
+ * long as no release has these formats.
  */
 class FrozenFormatsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/version-1.txt");

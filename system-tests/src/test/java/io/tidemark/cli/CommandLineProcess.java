@@ -36,7 +36,7 @@ public final class CommandLineProcess {
     this.out = dir.resolve("out");
     this.err = dir.resolve("err");
     this.temporary = Files.createDirectories(dir.resolve("temporary"));
-    // Whoever runs the tests in the background has SIGINT ignored, and so would we.
+    // A shell that runs the tests in the background has SIGINT ignored, and so would we.
     List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
     command.addAll(ForkedJava.production());
     command.addAll(List.of("-Xmx512m", "-Djava.io.tmpdir=" + temporary, Main.class.getName()));

@@ -33,7 +33,7 @@ class DashboardBrowserTest {
       cluster.nodes().kill(victim);
       page.await("h1", "Node " + victim + " is down");
       System.out.printf(
-          "The page told of the kill after %d ms%n", (System.nanoTime() - killedAt) / 1_000_000);
+          "The page showed the kill after %d ms%n", (System.nanoTime() - killedAt) / 1_000_000);
       page.await("h1", "6 of 6 partitions are under-replicated");
       page.await("#events", "became the leader");
       page.await("#table", "offline");

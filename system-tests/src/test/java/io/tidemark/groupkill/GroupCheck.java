@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Holds what a group's members have told against what is promised: each acknowledged record is
+ * Compares the reports of a group's members with the guarantees: each acknowledged record is
  * consumed, none is passed over, each reader of a partition goes from offset to offset, begins
  * nowhere below what was committed when it was assigned, and repeats only what a member had read
- * that was killed or had lost the partition; one that has not heard yet that it has lost it may
+ * that was killed or had lost the partition; one that has not learned yet that it has lost it may
  * read what the next one reads.
  */
 final class GroupCheck {
@@ -181,7 +181,7 @@ final class GroupCheck {
     return previous != null && previous.lost && offset == previous.last + 1;
   }
 
-  /** A member hears of a commit's end also when it was given up since the partition was gone. */
+  /** A member learns of a commit's end also when it was given up since the partition was gone. */
   private void committed(MemberEvent event, Run run) {
     boolean holds =
         run != null

@@ -8,7 +8,7 @@ import io.tidemark.groupkill.MemberEvent.Kind;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is told of a group that keeps its promises passes, and what breaks one of them does not. */
+/** The reports of a group that keeps its guarantees pass, and those that break one fail. */
 class GroupCheckTest {
   private static final int PARTITION = 2;
 

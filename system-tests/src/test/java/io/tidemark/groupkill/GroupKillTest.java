@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
  * Three nodes, a producer, and a group of three members, all but the producer in JVMs of their own.
  * Leaders are killed one after the other while members leave, join, are killed, and are suspended
  * for longer than their sessions; then one member's stream stands still while the others go on. In
- * the end everything that the members have told is checked.
+ * the end everything that the members have reported is checked.
  */
 @Tag("long")
 class GroupKillTest {

@@ -10,7 +10,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What was acknowledged to the producer, and what the members of the group have told. */
+/** What was acknowledged to the producer, and what the members of the group have reported. */
 final class GroupLedger {
 
   /** One life of a member in the group. */

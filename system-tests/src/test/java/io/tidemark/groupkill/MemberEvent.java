@@ -18,7 +18,7 @@ record MemberEvent(Kind kind, long nanos, int partition, long offset, int number
     REVOKED,
     LOST,
     CONSUMED,
-    /** This record and all before it, as far as the member was told. */
+    /** This record and all before it, as far as the member knows. */
     COMMITTED,
     /** All that was consumed is committed, and the group was left. */
     LEFT,

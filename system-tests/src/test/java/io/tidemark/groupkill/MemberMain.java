@@ -43,8 +43,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A JVM with one member of a group, beside the cluster. It does what its standard input says, tells
- * what it does on its standard output, and ends with whoever started it.
+ * A JVM with one member of a group, beside the cluster. It does what its standard input says,
+ * reports what it does on its standard output, and ends with its parent process.
  */
 final class MemberMain {
   static final String TOPIC = "orders";
@@ -85,7 +85,7 @@ final class MemberMain {
    */
   public static void main(String[] args) throws IOException {
     OutputStream out = new FileOutputStream(FileDescriptor.out);
-    // What others print is not for whoever reads the events.
+    // Other output must not mix with the events.
     System.setOut(System.err);
     List<String> brokers = List.of(args).subList(1, args.length);
     MemberMain member = new MemberMain(Boolean.parseBoolean(args[0]), brokers, out);
@@ -170,7 +170,7 @@ final class MemberMain {
         .toMat(Sink.ignore(), Consumer::createDrainingControl);
   }
 
-  /** Of one stream: each record is told of before it can be committed. */
+  /** Of one stream: each record is reported before it can be committed. */
   private Flow<CommittableMessage<ByteBuffer, Integer>, CommittableOffsetBatch, NotUsed> work() {
     Deque<CommittableOffset> uncommitted = new ArrayDeque<>();
     return Flow.<CommittableMessage<ByteBuffer, Integer>>create()

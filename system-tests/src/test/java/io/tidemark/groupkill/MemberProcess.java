@@ -134,9 +134,9 @@ final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** SIGKILL; what it has told before counts. */
+  /** SIGKILL; its earlier reports count. */
   void kill() throws InterruptedException {
-    // Through the handle: what was told before can still be read.
+    // Through the handle: earlier reports can still be read.
     process.toHandle().destroyForcibly();
     process.waitFor();
     reading.join();
@@ -151,7 +151,7 @@ final class MemberProcess implements AutoCloseable {
   private MemberEvent await(Kind kind) throws InterruptedException {
     MemberEvent answer = answers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     if (answer == null || answer.kind() != kind) {
-      throw new AssertionError(name + " was to tell " + kind + ", and told " + answer);
+      throw new AssertionError(name + " should report " + kind + ", but reported " + answer);
     }
     return answer;
   }

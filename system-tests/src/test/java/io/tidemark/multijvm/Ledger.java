@@ -75,7 +75,7 @@ final class Ledger {
     private void acknowledged(long offset, String text) {
       if (promises) {
         String other = promised.put(offset, text);
-        assertTrue(other == null, offset + " is said to be of " + other + " and of " + text);
+        assertTrue(other == null, offset + " is reported for " + other + " and for " + text);
       }
     }
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** A leader is heard by its followers no more, then hears them no more. */
+/** The network drops a leader's messages to its followers, and then theirs to it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OneWayCut {
@@ -43,7 +43,7 @@ class OneWayCut {
   void a_new_leader_is_elected_when_the_followers_stop_receiving_from_the_leader()
       throws Exception {
     cluster.conduct(
-        "the leader is heard again",
+        "the leader's messages arrive again",
         () -> {
           cluster.createTopic(TOPIC, 1);
           ledger = new Ledger(cluster, TOPIC, 0);
@@ -70,11 +70,11 @@ class OneWayCut {
   @Order(2)
   void a_leader_that_stops_receiving_from_its_followers_acknowledges_nothing() throws Exception {
     cluster.conduct(
-        "the followers are heard again",
+        "the followers' messages arrive again",
         () -> {
           int leader = leader();
           List<Integer> others = ConductedCluster.without(leader);
-          Ledger.Writer longTimeout = writer("patient", others);
+          Ledger.Writer longTimeout = writer("long-timeout", others);
           Ledger.Writer shortTimeout =
               ledger.writer(
                   "impatient", cluster.clientAt(List.of(leader)), Acks.ALL, Duration.ofSeconds(10));

@@ -64,7 +64,7 @@ class CertificateRotationTest {
       await(load);
       assertEquals(
           before.partitions(), await(cluster.client().describeTopic("orders")).partitions());
-      // With a restart, all connections of one node begin anew, with the new certificates.
+      // With a restart, all connections of one node are opened again, with the new certificates.
       int restarted = before.controllerId() % 3 + 1;
       nodes.kill(restarted);
       await(records.write(30));

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Tidemark in the JVM of a test, on a temporary directory. With {@code @RegisterExtension} on a
- * static field it runs for all tests of the class, on another one for each test anew. Without
- * JUnit, {@link #start} and {@link #close} do the same.
+ * static field it runs for all tests of the class, on another one it restarts for each test.
+ * Without JUnit, {@link #start} and {@link #close} do the same.
  *
  * <p>Nodes have the ids from 1; each is in a rack of its own, {@code rack-1} and so on. A node that
  * ends by itself, because the split-brain resolver found it cut off, starts again as a process

@@ -78,7 +78,7 @@ class ProducingExamplesTest {
   void a_flow() {
     List<Ticket> tickets = ORDERS.stream().map(order -> new Ticket(order, "Ada")).toList();
     // docs: flow
-    CompletionStage<List<String>> told =
+    CompletionStage<List<String>> results =
         Source.from(tickets)
             .map(
                 ticket ->
@@ -89,7 +89,7 @@ class ProducingExamplesTest {
             .map(result -> result.passThrough().waiter() + " knows of " + result.metadata())
             .runWith(Sink.seq(), system);
     // docs: end
-    assertEquals(2, TestNodes.await(told).size());
+    assertEquals(2, TestNodes.await(results).size());
   }
 
   @Test

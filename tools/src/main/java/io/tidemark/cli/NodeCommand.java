@@ -139,7 +139,7 @@ final class NodeCommand implements Callable<Integer> {
         ManagementPort.open(system);
       }
     } catch (RuntimeException e) {
-      // What is wrong is told in one line; what the actors say while they end would bury it.
+      // The error is one line; the actors' logs during shutdown would bury it.
       ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
       system.terminate();
       terminated.get();

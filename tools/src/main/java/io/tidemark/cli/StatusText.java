@@ -42,7 +42,7 @@ final class StatusText {
               node.address()));
     }
     lines.add("");
-    lines.add("Last events, as node %d saw them:".formatted(status.seenBy()));
+    lines.add("Last events, as node %d saw them:".formatted(status.reportedBy()));
     status.events().stream()
         .limit(EVENTS)
         .forEach(

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Where the accounts' balances are kept: outside of the nodes, and by whoever writes. It refuses
+ * Where the accounts' balances are kept: outside of the nodes, and by any writer. It refuses
  * nothing, so that only the lease of the nodes protects the balances, but it takes note of what is
  * wrong.
  */

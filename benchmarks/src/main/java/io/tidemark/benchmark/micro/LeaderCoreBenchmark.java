@@ -33,8 +33,8 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * Steps of a leader's core. A core whose log, or whose batches, are used up is made anew: once in
- * many steps, and its memory stays bounded.
+ * Steps of a leader's core. A core whose log, or whose batches, are used up is created again: once
+ * in many steps, and its memory stays bounded.
  */
 public class LeaderCoreBenchmark extends MicroBenchmark {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 0);

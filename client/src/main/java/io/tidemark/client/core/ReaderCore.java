@@ -73,7 +73,7 @@ public class ReaderCore {
   /** Metadata of an older leader epoch is ignored. */
   private int leastEpoch = -1;
 
-  /** When brokers first said that the partition does not exist; −1 while it exists. */
+  /** When brokers first reported that the partition does not exist; −1 while it exists. */
   private long missingSince = -1;
 
   private long requestId;

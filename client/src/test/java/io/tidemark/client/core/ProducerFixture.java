@@ -20,7 +20,7 @@ import java.util.UUID;
 
 /** A producer's core on a topic of one partition, with the answers in the test's hands. */
 public final class ProducerFixture {
-  /** A record that was sent: the core tells nobody, it only says who is to be told what. */
+  /** A record that was sent: the core calls no callback, it only returns each with its result. */
   public record Numbered(long number) implements SendCallback {
     @Override
     public void onCompletion(RecordMetadata written, Throwable failure) {

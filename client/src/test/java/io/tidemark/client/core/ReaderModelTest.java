@@ -77,7 +77,7 @@ class ReaderModelTest {
   private record Leader(
       int id, int epoch, List<Integer> log, TreeMap<Integer, Long> epochStarts, long start) {}
 
-  /** One reader and its partition. A record is told from others by its epoch. */
+  /** One reader and its partition. Records differ by their epoch. */
   private final class Run {
     private final Random random;
     private final boolean isCredulous;
@@ -168,7 +168,7 @@ class ReaderModelTest {
       return new Leader(leader, epoch, List.copyOf(log), new TreeMap<>(epochStarts), start);
     }
 
-    /** As a broker describes it that may not have heard of the last election. */
+    /** As a broker describes it that may not know of the last election. */
     private Leader described() {
       return deposed != null && random.nextInt(3) == 0 ? deposed : current();
     }
@@ -230,7 +230,7 @@ class ReaderModelTest {
       }
     }
 
-    /** One that has made way for the next hears nothing any more. */
+    /** One that has made way for the next receives nothing any more. */
     private void answer(ReaderCore requesting, Supplier<List<ReaderEffect>> answer) {
       if (requesting == reader) {
         perform(answer.get());

@@ -362,7 +362,7 @@ public final class ProducerModel {
     long last = -1;
     for (long token : log) {
       assertTrue(seen.add(token), () -> token + " is there twice: " + log);
-      assertFalse(certainlyNotWritten.contains(token), () -> token + " is said not to be written");
+      assertFalse(certainlyNotWritten.contains(token), () -> token + " is reported as not written");
       if (acknowledgedAt.containsKey(token)) {
         assertTrue(last < token, token + " is behind " + last + ": " + log);
         last = token;

@@ -10,13 +10,18 @@ import java.util.List;
 public final class FailoverLog {
   /** One fail-over. {@code Failover} shows it to applications, and describes its components. */
   public record Entry(
-      Instant at, int brokerId, String address, boolean silent, int controllerId, Duration away) {}
+      Instant at,
+      int brokerId,
+      String address,
+      boolean silent,
+      int controllerId,
+      Duration downtime) {}
 
   private static final int MAX_RECENT = 100;
 
   private final Deque<Entry> recent = new ArrayDeque<>();
   private long count;
-  private Duration totalAway = Duration.ZERO;
+  private Duration totalDowntime = Duration.ZERO;
 
   FailoverLog() {}
 
@@ -27,7 +32,7 @@ public final class FailoverLog {
     }
     recent.addFirst(failover);
     count++;
-    totalAway = totalAway.plus(failover.away());
+    totalDowntime = totalDowntime.plus(failover.downtime());
   }
 
   /** The last 100, the newest first. */
@@ -40,8 +45,8 @@ public final class FailoverLog {
     return count;
   }
 
-  /** The sum of {@link Entry#away} over all of them. */
-  public synchronized Duration totalAway() {
-    return totalAway;
+  /** The sum of {@link Entry#downtime} over all of them. */
+  public synchronized Duration totalDowntime() {
+    return totalDowntime;
   }
 }

@@ -69,7 +69,7 @@ public record Security(
   }
 
   /**
-   * @param versions what clients may ask for before they have said who they are
+   * @param versions what clients may ask for before they have authenticated
    * @throws org.apache.kafka.common.KafkaException when a file cannot be read
    */
   public ChannelBuilder channels(Function<Short, ApiVersionsResponse> versions) {

@@ -15,7 +15,7 @@ import java.util.Set;
  * A consumer of Kafka's as a member of a Tidemark group, which may have native members, too. For
  * any thread.
  *
- * <p>Invariant: the coordinator hears of every partition that the consumer may still read, so that
+ * <p>Invariant: the coordinator learns of every partition that the consumer may still read, so that
  * nobody else gets it.
  */
 final class GroupMember {
@@ -111,7 +111,7 @@ final class GroupMember {
     return true;
   }
 
-  /** Returns the group's generation, as the consumer will hear it. */
+  /** Returns the group's generation, as the consumer will receive it. */
   synchronized int reportGeneration() {
     return reportGeneration(generation);
   }
@@ -122,8 +122,8 @@ final class GroupMember {
   }
 
   /**
-   * The consumer is not told the assignment now: it has to join again for that. Until then it reads
-   * on, while the group is in another generation.
+   * The consumer does not receive the assignment now: it has to join again for that. Until then it
+   * reads on, while the group is in another generation.
    *
    * @return whether there is another assignment
    */

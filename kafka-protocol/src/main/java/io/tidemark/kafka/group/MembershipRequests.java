@@ -39,7 +39,7 @@ import org.apache.kafka.common.requests.SyncGroupResponse;
 
 /**
  * Consumers join and leave groups by Kafka's classic protocol. There, one member assigns the
- * partitions for all. Here each member hears that another one does, which does not exist, and gets
+ * partitions for all. Here each member learns that another one does, which does not exist, and gets
  * the coordinator's assignment. Members that must assign themselves are passed to {@link
  * OpaqueMembers}.
  */

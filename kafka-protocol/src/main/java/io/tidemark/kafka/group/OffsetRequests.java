@@ -118,7 +118,7 @@ public final class OffsetRequests {
     }
   }
 
-  /** When the group has gone on to another generation meanwhile, the member hears it first. */
+  /** When the group has gone on to another generation meanwhile, the member learns that first. */
   private void commit(
       GroupMember member, List<CommittedOffset> offsets, Caller caller, Consumer<Errors> reply) {
     groups.ask(

@@ -65,7 +65,7 @@ final class FetchRound {
   }
 
   /**
-   * @param failed whether the response has an error already, which is told at once
+   * @param failed whether the response has an error already, which is sent at once
    */
   void run(boolean failed) {
     hasNews = failed;
@@ -168,7 +168,7 @@ final class FetchRound {
         });
   }
 
-  /** What the client has to hear of at once, even without records. */
+  /** News that the client needs at once, even without records. */
   private static boolean isNews(PartitionData response) {
     return response.errorCode() != Errors.NONE.code()
         || response.preferredReadReplica() >= 0

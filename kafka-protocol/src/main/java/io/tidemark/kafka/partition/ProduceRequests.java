@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 public final class ProduceRequests {
   private static final Logger LOG = LoggerFactory.getLogger(ProduceRequests.class);
 
-  /** From this one on, clients hear of the leader (KIP-951). */
+  /** From this one on, clients learn of the leader (KIP-951). */
   private static final int LEADER_VERSION = 10;
 
   /** From this one on, the leader adds its partition to the transaction (KIP-890). */
@@ -66,7 +66,7 @@ public final class ProduceRequests {
         () -> answer.accept(new org.apache.kafka.common.requests.ProduceResponse(response)));
   }
 
-  /** For acks=0: a client that hears nothing looks for new leaders when its connection ends. */
+  /** For acks=0: a client that gets no responses looks for new leaders when its connection ends. */
   public void write(ProduceRequest request, Caller caller, Exchange exchange) {
     ProduceResponseData response = new ProduceResponseData();
     produce(

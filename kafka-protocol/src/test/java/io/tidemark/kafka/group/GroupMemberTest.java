@@ -59,7 +59,7 @@ class GroupMemberTest {
 
     assertEquals(Set.of(ONE, TWO), Set.copyOf(member.heartbeat().held()));
     assertEquals(5, member.heartbeat().version());
-    assertTrue(member.applyAssignment(assigned(6, ONE)), "it is told again until it joins");
+    assertTrue(member.applyAssignment(assigned(6, ONE)), "it is notified again until it joins");
   }
 
   @Test

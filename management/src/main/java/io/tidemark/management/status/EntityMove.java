@@ -5,13 +5,14 @@ package io.tidemark.management.status;
  *
  * @param silent whether its session timed out; otherwise its process ended
  * @param controller the node that decided; −1 when unknown
- * @param awayMs from the failure until other nodes could start the entities
+ * @param downtimeMs from the failure until other nodes could start the entities
  */
-public record EntityMove(long timeMs, int node, boolean silent, int controller, long awayMs) {
+public record EntityMove(long timeMs, int node, boolean silent, int controller, long downtimeMs) {
   Event event() {
     return new Event(
         timeMs,
         Severity.WARNING,
-        "The entities of node %d failed over to other nodes after %d ms".formatted(node, awayMs));
+        "The entities of node %d failed over to other nodes after %d ms"
+            .formatted(node, downtimeMs));
   }
 }

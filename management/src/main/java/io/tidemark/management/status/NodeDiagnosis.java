@@ -51,7 +51,7 @@ final class NodeDiagnosis {
           broker.fenced() || view.controller() < 0
               ? "Its process was not seen to end: the network is cut, or its machine hangs or is off."
                   + votesLeft()
-              : "The controller still hears it: the network between the two is cut, or it does not run the module management.";
+              : "The controller still receives its heartbeats: the network between the two is cut, or it does not run the module management.";
       found.add(
           Kind.NODE_UNREACHABLE.of(
               "Node %d (%s) does not answer node %d. %s", id, broker.address(), view.self(), why));

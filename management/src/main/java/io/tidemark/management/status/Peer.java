@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What this node has heard from a node, which may be itself.
+ * This node's latest information from a node, which may be itself.
  *
  * @param report null unless the node has answered
  * @param replicas those of the report, by partition

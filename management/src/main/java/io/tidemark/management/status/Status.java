@@ -9,7 +9,7 @@ import java.util.List;
  * The cluster at a glance. The dashboard and {@code tidemark status} get it as JSON.
  *
  * @param healthy whether all is in sync, and no problem needs attention
- * @param seenBy the node whose view this is
+ * @param reportedBy the node whose view this is
  * @param records the sum of all high watermarks in the application's topics
  * @param events newest first
  */
@@ -17,7 +17,7 @@ public record Status(
     boolean healthy,
     String summary,
     List<Problem> problems,
-    int seenBy,
+    int reportedBy,
     ClusterHealth counts,
     long records,
     List<Node> nodes,

@@ -147,7 +147,7 @@ public final class ClusterWatch implements Extension {
                     it.brokerId(),
                     it.silent(),
                     it.controllerId(),
-                    it.away().toMillis()))
+                    it.downtime().toMillis()))
         .toList();
   }
 }

@@ -34,7 +34,7 @@ final class ReportServer extends AbstractActor {
   private static final int KEPT_REPORTS = 16;
   private static final Duration ANSWER = Duration.ofSeconds(3);
 
-  /** A smaller difference of clocks cannot be told from the time that the answer took. */
+  /** A smaller difference of clocks cannot be distinguished from the time that the answer took. */
   private static final long CLOCK_ERROR_MS = ANSWER.toMillis();
 
   /** Requests a part. From 0, it requests a new report. */

@@ -10,18 +10,18 @@ function showHeadline(tone, summary, detail) {
   document.title = `${summary} · Tidemark`;
 }
 
-function showStatus({healthy, summary, problems, seenBy, counts, nodes, events, failovers}) {
+function showStatus({healthy, summary, problems, reportedBy, counts, nodes, events, failovers}) {
   const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
   showHeadline(healthy ? 'GOOD' : worst, summary,
     `${number(counts.offline)} offline · ${number(counts.underMinIsr)} under min ISR · ${number(counts.underReplicated)} under-replicated`);
-  show('source', `Live from node ${seenBy} · ${time(Date.now())}`);
+  show('source', `Live from node ${reportedBy} · ${time(Date.now())}`);
   show('problems', problems.map(it =>
     el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
   show('nodes', nodes.map(nodeCard));
   show('events', events.map(it => el(`li.${it.severity}`, el('time', time(it.timeMs)), it.text)));
   show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were away for'], failovers.map(it => [
     time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process ended',
-    it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.awayMs)} ms`])));
+    it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.downtimeMs)} ms`])));
 }
 
 function nodeCard(node) {

@@ -115,7 +115,9 @@ class OfflineStorageTest {
     assertTrue(look(directory, "nobody").check().damage().isEmpty());
   }
 
-  /** One damaged byte, or a file cut short: told exactly when a start or a reader would fail. */
+  /**
+   * One damaged byte, or a file cut short: reported exactly when a start or a reader would fail.
+   */
   @Test
   void the_offline_check_reports_the_same_damage_as_a_real_read() throws IOException {
     long seed = System.nanoTime();

@@ -125,7 +125,8 @@ class ScrubTest {
   }
 
   @Test
-  void damage_in_a_log_that_was_set_aside_is_not_reported_for_its_replacement() throws IOException {
+  void damage_in_a_log_that_was_quarantined_is_not_reported_for_its_replacement()
+      throws IOException {
     fixture.commit("large", 1, "y".repeat(2 << 20));
     fixture.commit("large", 2, BIG);
     assertEquals(1, fixture.read("large", 2).size());

@@ -170,7 +170,7 @@ class WriteAheadTest {
     commit(task("a", 2, "a2"), task("b", 2, "b2"));
     fixture
         .log("a")
-        .resetToEmpty(() -> Files.move(journal.resolve("a"), parent.resolve("set aside")));
+        .resetToEmpty(() -> Files.move(journal.resolve("a"), parent.resolve("quarantined")));
 
     files.retire();
     background.runAll();
@@ -230,7 +230,7 @@ class WriteAheadTest {
     GroupCommit.Task wrong = task("a", 2, "a2");
     Path segment = fixture.segments("a").get(0);
     fixture.logs().files().close();
-    Path movedAway = segment.resolveSibling("aside");
+    Path movedAway = segment.resolveSibling("moved");
     Files.move(segment, movedAway);
     commit.commit(List.of(wrong));
     assertTrue(wrong.done().isCompletedExceptionally());

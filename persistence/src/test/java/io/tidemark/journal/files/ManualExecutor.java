@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Runs what it was given when it is told to, on the caller's thread; delays mean nothing. */
+/** Runs what it was given on request, on the caller's thread; delays mean nothing. */
 public final class ManualExecutor extends AbstractExecutorService
     implements ScheduledExecutorService {
   private final Deque<Runnable> tasks = new ArrayDeque<>();

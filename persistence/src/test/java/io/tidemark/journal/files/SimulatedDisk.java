@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 
 /**
- * A disk in memory that may lose, at a power loss, whatever was not forced, and that fails when it
- * is told to.
+ * A disk in memory that may lose, at a power loss, whatever was not forced, and that fails on
+ * request.
  *
  * <p>Of a file's pages that were written since they were last forced, each is on disk as it was
  * before, as any of the writes left it, or half of it, independent of all others. Of the changes to

@@ -262,6 +262,6 @@ class DeletionTest {
         assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
 
     assertTrue(damage.getMessage().contains(directory.resolve("a").toString()));
-    assertThrows(WriteRefusedException.class, () -> fixture.write("a", 1, "anew"));
+    assertThrows(WriteRefusedException.class, () -> fixture.write("a", 1, "again"));
   }
 }

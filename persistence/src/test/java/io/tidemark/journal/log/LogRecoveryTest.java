@@ -226,7 +226,7 @@ class LogRecoveryTest {
   void a_failed_log_refuses_everything_until_it_is_recovered() throws IOException {
     fixture.commit("a", 1, "one");
     Path segment = onlySegment();
-    Path movedAway = segment.resolveSibling("aside");
+    Path movedAway = segment.resolveSibling("moved");
     fixture.logs().files().forget(segment);
     Files.move(segment, movedAway);
     assertThrows(IOException.class, () -> fixture.write("a", 2, "two"));
@@ -296,7 +296,7 @@ class LogRecoveryTest {
     fixture.commit("a", 1, "one");
     fixture.write("a", 2, "two");
     Path segment = onlySegment();
-    Path movedAway = segment.resolveSibling("aside");
+    Path movedAway = segment.resolveSibling("moved");
     fixture.logs().files().forget(segment);
     Files.move(segment, movedAway);
     assertThrows(IOException.class, () -> fixture.log("a").force());

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Files and directories that were made, renamed or removed while their directory could not be
- * forced: whoever finds them so later must not take that for durable.
+ * forced: a later start must not treat them as durable.
  */
 class UnforcedNamesTest {
   private static final SnapshotFiles.Content STATE =

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  * <p>States: empty → preparing (all join) → completing (the leader assigns) → stable. A change of
  * the members leads back to preparing, or to empty.
  *
- * <p>Invariant: a generation is in the log before a member hears of it, and has one assignment.
+ * <p>Invariant: a generation is in the log before a member learns of it, and has one assignment.
  */
 final class ClassicGroup {
   private static final Failed UNKNOWN =

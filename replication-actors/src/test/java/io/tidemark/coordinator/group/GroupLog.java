@@ -53,7 +53,7 @@ final class GroupLog {
       return;
     }
     if (sim.random.nextInt(20) == 0) {
-      // It takes too long: committed later, and not told.
+      // It takes too long: committed later, and not reported.
       sim.after(200 * MS, () -> commitUpTo(last, batchEpoch));
       sim.unknown(coordinator);
       return;

@@ -25,7 +25,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What is true, whoever knows it: the fold of what is committed, and what was consumed. */
+/**
+ * The true state, even if no node knows it: the fold of what is committed, and what was consumed.
+ */
 final class GroupOracle {
   private static final String SIMULATED = GroupSimulation.GROUP;
 

@@ -313,7 +313,7 @@ public final class GroupSimulation {
     members.put(id, new SimulatedMember(this, id, SESSION_MS));
   }
 
-  /** The old leader does not hear of it at once, if it lives. */
+  /** The old leader does not learn of it at once, if it lives. */
   private void failOver(int broker) {
     count("fail-over");
     Leader old = coordinators.get(leader);
@@ -347,7 +347,7 @@ public final class GroupSimulation {
   void unknown(Leader coordinator) {
     coordinator.stop();
     if (coordinators.get(coordinator.broker) == coordinator && leader == coordinator.broker) {
-      count("coordinator-anew");
+      count("coordinator-restarted");
       start(coordinator.broker);
     }
   }
@@ -388,7 +388,7 @@ public final class GroupSimulation {
         : request;
   }
 
-  /** As if the member had given up at once what it was told to give up. */
+  /** As if the member had given up at once the partitions that were revoked. */
   private static void releasePartitionsFor(Leader coordinator, Heartbeat asked, Assigned answer) {
     if (answer.partitions() == null || coordinator.gone) {
       return;

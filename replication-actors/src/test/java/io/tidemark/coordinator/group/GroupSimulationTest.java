@@ -49,7 +49,7 @@ class GroupSimulationTest {
                 "append-refused",
                 "append-of-older-epoch",
                 "record-of-older-epoch",
-                "coordinator-anew",
+                "coordinator-restarted",
                 "expired",
                 "log-start-advanced",
                 "offsets-compared",

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The records that a group reads. Each partition has the same number, whoever leads it; a leader
+ * The records that a group reads. Each partition has the same number under every leader; a leader
  * that is elected uncleanly has other records from some offset on.
  */
 final class SimulatedTopic {

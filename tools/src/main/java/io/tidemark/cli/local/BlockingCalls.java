@@ -25,7 +25,7 @@ public final class BlockingCalls {
     }
   }
 
-  /** Waits a moment; whoever asked looks at the outcome itself. */
+  /** Waits a moment; the caller looks at the outcome itself. */
   public static void awaitQuietly(CompletableFuture<?> future, long millis)
       throws InterruptedException {
     try {

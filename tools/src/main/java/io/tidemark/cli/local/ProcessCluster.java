@@ -118,7 +118,7 @@ public final class ProcessCluster {
   }
 
   /**
-   * @throws IllegalStateException when a node has ended that nobody has told to
+   * @throws IllegalStateException when a node has exited by itself
    */
   public void checkNodes() {
     OptionalInt ended = nodes.exitedNode();

@@ -69,7 +69,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
             .execute(args));
   }
 
-  /** What is wrong with the input is told without a stack trace. */
+  /** An invalid input is reported without a stack trace. */
   private static int failed(Exception failure, CommandLine command, ParseResult input)
       throws Exception {
     if (failure instanceof IllegalArgumentException) {

@@ -141,7 +141,7 @@ public final class Nodes implements AutoCloseable {
         }
       }
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("waited in vain for " + what, last);
+        throw new IllegalStateException("timed out waiting for " + what, last);
       }
       Thread.sleep(100);
     }

@@ -29,7 +29,7 @@ final class UsedMemory {
    */
   UsedMemory(Path holes) throws IOException {
     this.holes = holes;
-    // All of it: the processes get pages of the cache, too. What stayed free would be given anew.
+    // All of it: the processes get pages of the cache, too. What stayed free would be handed out again.
     this.bytes =
         ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getTotalMemorySize();
     try (RandomAccessFile file = new RandomAccessFile(holes.toFile(), "rw")) {

@@ -87,7 +87,7 @@ final class MapCopy extends AbstractBehavior<MapCopy.Command> {
             .run(context.getSystem());
   }
 
-  /** Begins anew, with an empty map, when its source fails. */
+  /** Restarts, with an empty map, when its source fails. */
   static Behavior<Command> create(TidemarkClient tidemark, String topic) {
     return Behaviors.supervise(
             Behaviors.<Command>setup(context -> new MapCopy(context, tidemark, topic)))
