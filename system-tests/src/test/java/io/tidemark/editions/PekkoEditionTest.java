@@ -25,8 +25,7 @@ class PekkoEditionTest {
     Outcome outcome = translate(ROOT, target);
 
     assertEquals(0, outcome.code(), outcome.output());
-    String serializer =
-        "replication-actors/src/main/java/io/tidemark/serialization/Serializer.java";
+    String serializer = "client/src/main/java/io/tidemark/serialization/Serializer.java";
     List<String> lines = Files.readAllLines(ROOT.resolve(serializer));
     List<String> translated = Files.readAllLines(target.resolve(serializer));
     assertEquals(lines.size(), translated.size(), "lines in " + serializer);
