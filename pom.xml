@@ -37,6 +37,8 @@
   </modules>
 
   <properties>
+    <!-- The public API, without subpackages. The profile "javadoc", .ci/api and ApiTest read this list. -->
+    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.management</api.packages>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- For tests, which last seconds: the second compiler would take more time than it saves.
@@ -590,6 +592,69 @@
                 </goals>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -Plint compile: Error Prone and NullAway. They make compiling four times slower. -->
+      <id>lint</id>
+      <build>
+        <!-- Classes that a plain build has compiled would not be checked. -->
+        <directory>${project.basedir}/target/lint</directory>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.self="override">
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <!-- Records carry byte arrays on purpose. The last two checks ask for further libraries. -->
+                    <arg>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <!-- The last version that runs on JDK 17. -->
+                      <version>2.42.0</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>0.12.10</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -Pjavadoc compile javadoc:aggregate-no-fork writes the API's pages to target/reports/apidocs. -->
+      <id>javadoc</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.11.2</version>
+            <configuration>
+              <subpackages>${api.packages}</subpackages>
+              <excludePackageNames>io.tidemark.*.*</excludePackageNames>
+              <skippedModules>tidemark-benchmarks,tidemark-system-tests</skippedModules>
+              <legacyMode>true</legacyMode>
+              <doclint>all,-missing</doclint>
+              <failOnWarnings>true</failOnWarnings>
+              <detectOfflineLinks>false</detectOfflineLinks>
+            </configuration>
           </plugin>
         </plugins>
       </build>

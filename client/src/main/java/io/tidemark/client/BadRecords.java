@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +24,7 @@ final class BadRecords {
   private static final long LOG_NANOS = 1_000_000_000;
 
   private final ConsumerSettings<?, ?> settings;
-  private Producer<ByteBuffer, ByteBuffer> deadLetters;
+  private @Nullable Producer<ByteBuffer, ByteBuffer> deadLetters;
   private long loggedAt = System.nanoTime() - LOG_NANOS;
   private long unlogged;
 

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -10,7 +11,8 @@ final class Callbacks {
   private Callbacks() {}
 
   /** Catches any exception of the callback. */
-  static void tell(SendCallback callback, RecordMetadata written, Throwable failure) {
+  static void tell(
+      SendCallback callback, @Nullable RecordMetadata written, @Nullable Throwable failure) {
     try {
       callback.onCompletion(written, failure);
     } catch (Throwable e) {

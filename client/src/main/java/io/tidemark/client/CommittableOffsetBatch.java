@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** The highest offset of each partition, from one or several consumers. */
 public final class CommittableOffsetBatch implements Committable {
@@ -31,7 +32,7 @@ public final class CommittableOffsetBatch implements Committable {
     private int size;
 
     /** Offsets of one partition usually follow each other, so only their furthest is looked up. */
-    private CommittableOffset furthestOfRun;
+    private @Nullable CommittableOffset furthestOfRun;
 
     void add(CommittableOffset offset) {
       size++;

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
@@ -37,6 +39,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /** The actor of a consumer, which serves its stream and runs {@link GroupMember}. */
 final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
@@ -54,7 +57,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /**
    * @param failure null when the transaction has committed the offsets
    */
-  record TransactionEnded(List<CommittedOffset> offsets, Throwable failure) implements Command {}
+  record TransactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure)
+      implements Command {}
 
   /** Emit no further records; emitted ones can still be committed. */
   record Stop(CompletableFuture<Done> done) implements Command {}
@@ -67,7 +71,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    *
    * @param failure null when the stream has completed normally
    */
-  record StreamEnded(Throwable failure) implements Command {}
+  record StreamEnded(@Nullable Throwable failure) implements Command {}
 
   private record FeedEnded(PartitionId partition, PartitionFeed feed) implements Command {}
 
@@ -99,7 +103,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
 
     @Override
-    public void transactionEnded(List<CommittedOffset> offsets, Throwable failure) {
+    public void transactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure) {
       actor.tell(new TransactionEnded(offsets, failure));
     }
   }
@@ -129,7 +133,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private final Map<Long, CompletableFuture<Done>> commits = new HashMap<>();
   private final long origin = System.nanoTime();
   private Map<Integer, String> brokers = Map.of();
-  private ConsumerHandle handle;
+  private @Nullable ConsumerHandle handle;
   private long nextToken;
 
   /** Set by a stop or a shutdown, and when the consumer begins to leave its group. */
@@ -366,10 +370,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     } else if (effect instanceof MemberEffect.Lost lost) {
       tell(new ConsumerEvent.Lost(end(lost.partition())));
     } else if (effect instanceof MemberEffect.Committed committed) {
-      commits.remove(committed.token()).complete(Done.getInstance());
+      requireNonNull(commits.remove(committed.token())).complete(Done.getInstance());
     } else if (effect instanceof MemberEffect.CommitFailed failed) {
-      commits
-          .remove(failed.token())
+      requireNonNull(commits.remove(failed.token()))
           .completeExceptionally(new GroupException(failed.error(), groupId, failed.reason()));
     } else if (effect instanceof MemberEffect.Refused refused) {
       failStream(new GroupException(refused.error(), groupId, refused.reason()));
@@ -396,7 +399,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     reading.put(assigned.partition(), feed(partition, assigned.partition().topicId(), start));
   }
 
-  private PartitionFeed feed(TopicPartition partition, UUID topicId, Start start) {
+  private PartitionFeed feed(TopicPartition partition, @Nullable UUID topicId, Start start) {
     if (handle == null) {
       handle =
           new ConsumerHandle(
@@ -424,7 +427,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private TopicPartition end(PartitionId partition) {
-    PartitionFeed feed = reading.get(partition);
+    PartitionFeed feed = requireNonNull(reading.get(partition));
     feed.stop();
     getContext().getSelf().tell(new FeedEnded(partition, feed));
     return feed.partition();

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects an offset to the consumer that read it, for the commit.
@@ -28,7 +29,7 @@ record ConsumerHandle(
     /**
      * @param failure null when the transaction has committed the offsets
      */
-    void transactionEnded(List<CommittedOffset> offsets, Throwable failure);
+    void transactionEnded(List<CommittedOffset> offsets, @Nullable Throwable failure);
   }
 
   /**
@@ -63,7 +64,7 @@ record ConsumerHandle(
   }
 
   /** Null for a committed transaction. */
-  static Throwable failureOf(TransactionResult result) {
+  static @Nullable Throwable failureOf(TransactionResult result) {
     if (result instanceof TransactionResult.Aborted aborted) {
       return aborted.reason();
     }

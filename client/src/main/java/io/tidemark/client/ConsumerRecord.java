@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import io.tidemark.common.Header;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A committed record.
@@ -20,6 +21,6 @@ public record ConsumerRecord<K, V>(
     long nextOffset,
     int leaderEpoch,
     long timestamp,
-    K key,
-    V value,
+    @Nullable K key,
+    @Nullable V value,
     List<Header> headers) {}

@@ -12,8 +12,10 @@ import io.tidemark.client.internal.Failures;
 import io.tidemark.serialization.SerializationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,26 +30,24 @@ import org.slf4j.LoggerFactory;
 final class ConsumerRestarts<C> {
   private static final Logger LOG = LoggerFactory.getLogger(LoggerNames.CONSUMER);
 
-  private final Function<C, CompletionStage<Done>> shutdown;
+  private final Consumer<C> shutdown;
   private final SharedKillSwitch kill = KillSwitches.shared("consumer-restarts");
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
 
   /**
    * The latest consumer; null before the first. After a failure it may still be leaving its group.
    */
-  private C current;
+  private @Nullable C current;
 
   private boolean isRunning;
   private boolean isStopped;
 
-  private ConsumerRestarts(Function<C, CompletionStage<Done>> shutdown) {
+  private ConsumerRestarts(Consumer<C> shutdown) {
     this.shutdown = shutdown;
   }
 
   static <T, C> Source<T, CompletionStage<ConsumerRestarts<C>>> source(
-      RestartSettings settings,
-      Supplier<Source<T, C>> consumer,
-      Function<C, CompletionStage<Done>> shutdown) {
+      RestartSettings settings, Supplier<Source<T, C>> consumer, Consumer<C> shutdown) {
     return Source.<T, ConsumerRestarts<C>>fromMaterializer(
         (materializer, attributes) -> new ConsumerRestarts<>(shutdown).restart(settings, consumer));
   }
@@ -98,7 +98,7 @@ final class ConsumerRestarts<C> {
 
   private synchronized void failed(C consumer) {
     // A consumer that was stopped does not leave its group by itself.
-    shutdown.apply(consumer);
+    shutdown.accept(consumer);
     if (current == consumer) {
       isRunning = false;
       if (isStopped) {

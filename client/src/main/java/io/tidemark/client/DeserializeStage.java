@@ -14,6 +14,7 @@ import io.tidemark.client.PartitionFeed.Fetched;
 import io.tidemark.client.internal.Failures;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts fetched records to the application's type and emits them one by one. It runs after all
@@ -56,7 +57,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     private final AsyncCallback<Throwable> deadLetterSent = createAsyncCallback(this::resume);
 
     /** The fetch that is being emitted; null when it is finished. */
-    private Fetched fetched;
+    private @Nullable Fetched fetched;
 
     private boolean awaitsDeadLetter;
 
@@ -125,7 +126,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     }
 
     private void releaseIfFinished() {
-      if (!fetched.records().hasNext()) {
+      if (fetched != null && !fetched.records().hasNext()) {
         fetched.share().markEmitted(fetched.lastOffset());
         fetched = null;
       }
@@ -164,7 +165,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
           .orElse(false);
     }
 
-    private void resume(Throwable notSent) {
+    private void resume(@Nullable Throwable notSent) {
       awaitsDeadLetter = false;
       if (notSent != null) {
         failStage(Failures.cause(notSent));

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.tidemark.client.internal.RecordParts;
 import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.FetchResponse;
@@ -13,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The records of one fetch, without markers and aborted records. They are decoded on demand, which
@@ -30,7 +33,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   private int nextOfAll;
 
   private int nextVisible;
-  private RecordReader reader;
+  private @Nullable RecordReader reader;
   private int leaderEpoch;
 
   /** The offset after the current batch. */
@@ -90,17 +93,19 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * @throws SerializationException when a deserializer fails
    */
   <K, V> ConsumerRecord<K, V> peek(Deserializer<K> keys, Deserializer<V> values) {
-    long offset = reader.offset();
+    RecordReader current = requireNonNull(reader);
+    long offset = current.offset();
     return new ConsumerRecord<>(
         topic,
         partition,
         offset,
         offset + 1 == batchEnd ? hiddenEnd : offset + 1,
         leaderEpoch,
-        reader.timestamp(),
-        RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, reader.key()),
-        RecordParts.deserialize(RecordPart.VALUE, values, topic, partition, offset, reader.value()),
-        reader.headers());
+        current.timestamp(),
+        RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, current.key()),
+        RecordParts.deserialize(
+            RecordPart.VALUE, values, topic, partition, offset, current.value()),
+        current.headers());
   }
 
   void skip() {

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -134,7 +136,7 @@ final class GroupAdmin {
   }
 
   private static TopicPartition named(PartitionId id, Map<UUID, String> names) {
-    return new TopicPartition(names.get(id.topicId()), id.partition());
+    return new TopicPartition(requireNonNull(names.get(id.topicId())), id.partition());
   }
 
   private CompletionStage<SortedMap<TopicPartition, GroupDescription.Progress>> progress(
@@ -176,7 +178,7 @@ final class GroupAdmin {
   }
 
   private static PartitionId idOf(TopicPartition partition, Map<String, TopicDescription> topics) {
-    TopicDescription topic = topics.get(partition.topic());
+    TopicDescription topic = requireNonNull(topics.get(partition.topic()));
     int partitions = topic.partitions().size();
     if (partition.partition() < 0 || partition.partition() >= partitions) {
       throw new TopicException(

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests about topics and the cluster to any broker. They fail with {@link TopicException}.
@@ -30,7 +31,7 @@ final class MetadataClient {
     this.retrier = retrier;
   }
 
-  private static TopicException failure(String topic, ControllerResponse response) {
+  private static TopicException failure(@Nullable String topic, ControllerResponse response) {
     String message =
         response instanceof ControllerResponse.Failed failed
             ? failed.message()
@@ -39,7 +40,7 @@ final class MetadataClient {
   }
 
   /** Like {@link #ask}, but an error becomes a {@link TopicException}. */
-  CompletionStage<ControllerResponse> require(String topic, ControllerRequest request) {
+  CompletionStage<ControllerResponse> require(@Nullable String topic, ControllerRequest request) {
     return ask(topic, request)
         .thenApply(
             response -> {
@@ -51,7 +52,8 @@ final class MetadataClient {
   }
 
   /** Only for requests that are safe to repeat. */
-  private CompletionStage<ControllerResponse> ask(String topic, ControllerRequest request) {
+  private CompletionStage<ControllerResponse> ask(
+      @Nullable String topic, ControllerRequest request) {
     return RequestRetrier.orFail(
             retrier.any(
                 ControllerAnswered.class,
@@ -67,7 +69,7 @@ final class MetadataClient {
         .thenApply(ControllerAnswered::response);
   }
 
-  CompletionStage<TopicDescription> describeTopic(String topic) {
+  CompletionStage<TopicDescription> describeTopic(@Nullable String topic) {
     return RequestRetrier.orFail(
             retrier.any(
                 TopicDescribed.class,

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The records of one partition while a consumer reads it. They arrive fetch by fetch, and {@link
@@ -62,7 +63,7 @@ final class PartitionFeed {
   private final SharedKillSwitch kill;
 
   /** The partition with its topic's ID; null until the ID is known. */
-  private volatile PartitionId id;
+  private volatile @Nullable PartitionId id;
 
   /** The position after the last emitted record, or {@link #STOPPED}. */
   private final AtomicReference<Place> emitted = new AtomicReference<>(NOTHING);
@@ -72,7 +73,7 @@ final class PartitionFeed {
   /**
    * @param topicId null when the group did not provide it
    */
-  PartitionFeed(TopicPartition partition, UUID topicId, Start start, Shared shared) {
+  PartitionFeed(TopicPartition partition, @Nullable UUID topicId, Start start, Shared shared) {
     this.partition = partition;
     this.id = topicId == null ? null : new PartitionId(topicId, partition.partition());
     this.start = start;
@@ -89,7 +90,7 @@ final class PartitionFeed {
     return partition;
   }
 
-  PartitionId id() {
+  @Nullable PartitionId id() {
     return id;
   }
 
@@ -97,7 +98,7 @@ final class PartitionFeed {
    * The position after the last emitted record; null when there was none. Call this only after a
    * stop.
    */
-  CommittedOffset end() {
+  @Nullable CommittedOffset end() {
     Place last = end;
     return last == NOTHING ? null : new CommittedOffset(id, last.offset(), last.lastEpoch());
   }

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one partition up to the high watermark. It follows the partition's leader, and answers
@@ -35,7 +36,7 @@ public final class PartitionReader {
 
   private final String topic;
   private final int partition;
-  private final Duration timeout;
+  private final @Nullable Duration timeout;
   private final ActorRef<ReaderActor.Command> actor;
   private final CompletableFuture<Done> ended;
 
@@ -47,7 +48,8 @@ public final class PartitionReader {
   /**
    * @param timeout time limit for a call; null for none
    */
-  PartitionReader(ReaderActor.Setup setup, Duration timeout, ActorRef<ReaderActor.Command> actor) {
+  PartitionReader(
+      ReaderActor.Setup setup, @Nullable Duration timeout, ActorRef<ReaderActor.Command> actor) {
     this.topic = setup.topic();
     this.partition = setup.partition();
     this.ended = setup.ended();
@@ -56,6 +58,7 @@ public final class PartitionReader {
     ended.thenRun(() -> unanswered.forEach(this::failAsClosed));
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
   private <T> CompletionStage<T> ask(Function<CompletableFuture<T>, ReaderActor.Call> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
     unanswered.add(result);
@@ -143,7 +146,7 @@ public final class PartitionReader {
   }
 
   private CompletionStage<ReaderActor.Served> fetch(
-      long offset, int lastEpoch, int maxBytes, Duration limit) {
+      long offset, int lastEpoch, int maxBytes, @Nullable Duration limit) {
     return this.<ReaderActor.Served>ask(
             result -> new ReaderActor.Read(offset, lastEpoch, maxBytes, limit, result))
         .thenApply(

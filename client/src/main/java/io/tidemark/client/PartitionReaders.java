@@ -6,6 +6,7 @@ import io.tidemark.common.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Starts the readers of one client. */
 final class PartitionReaders {
@@ -27,7 +28,7 @@ final class PartitionReaders {
    * @param timeout time limit for each call of the reader; null for none
    */
   CompletionStage<PartitionReader> open(
-      String topic, int partition, ReaderActor.Source source, Duration timeout) {
+      String topic, int partition, ReaderActor.Source source, @Nullable Duration timeout) {
     if (topic == null || partition < 0) {
       return CompletableFuture.failedFuture(
           new ReadException(

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes records to topics. Thread-safe. With acks=all, each record is written exactly once,
@@ -32,7 +33,7 @@ public final class Producer<K, V> {
   private final Supplier<CompletionStage<Done>> closeAtShutdown = this::close;
 
   /** Null without a transactional id. */
-  private final Transactor transactor;
+  private final @Nullable Transactor transactor;
 
   private Producer(ProducerSettings<K, V> settings) {
     this.settings = settings;

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -41,6 +43,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The actor that runs {@link ProducerCore}. */
 final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
@@ -96,7 +99,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    */
   private long takenAt;
 
-  private UUID topicId;
+  private @Nullable UUID topicId;
   private long nextFlush;
 
   /** Number of records passed to the core, and how many of them have a reported result. */
@@ -105,7 +108,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private long reported;
 
   /** The record with which the core failed. The core may not have stored it. */
-  private OutgoingRecord stumbledOn;
+  private @Nullable OutgoingRecord stumbledOn;
 
   private long idRequest;
   private long idAskedAt = -1;
@@ -322,7 +325,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (effect instanceof ProducerEffect.ForgetReplica forget) {
       replicas.forget(forget.brokerId(), new PartitionId(topicId, forget.partition()));
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
-      flushes.remove(flushed.token()).complete(null);
+      requireNonNull(flushes.remove(flushed.token())).complete(null);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -339,7 +342,9 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    * again.
    */
   private void tell(
-      Settled records, IntFunction<RecordMetadata> written, ProducerException failure) {
+      Settled records,
+      IntFunction<@Nullable RecordMetadata> written,
+      @Nullable ProducerException failure) {
     int count = records.callbacks().size();
     long left = records.reservedBytes();
     long each = left / count;

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record to write.
@@ -17,7 +18,12 @@ import java.util.Objects;
  * @param value null for none
  */
 public record ProducerRecord<K, V>(
-    String topic, int partition, long timestamp, K key, V value, List<Header> headers) {
+    String topic,
+    int partition,
+    long timestamp,
+    @Nullable K key,
+    @Nullable V value,
+    List<Header> headers) {
 
   /** As {@link #partition}: the producer chooses the partition. */
   public static final int ANY_PARTITION = -1;
@@ -36,20 +42,20 @@ public record ProducerRecord<K, V>(
     }
   }
 
-  public ProducerRecord(String topic, V value) {
+  public ProducerRecord(String topic, @Nullable V value) {
     this(topic, ANY_PARTITION, null, value);
   }
 
-  public ProducerRecord(String topic, K key, V value) {
+  public ProducerRecord(String topic, @Nullable K key, @Nullable V value) {
     this(topic, ANY_PARTITION, key, value);
   }
 
-  public ProducerRecord(String topic, int partition, K key, V value) {
+  public ProducerRecord(String topic, int partition, @Nullable K key, @Nullable V value) {
     this(topic, partition, System.currentTimeMillis(), key, value, List.of());
   }
 
   /** Returns a copy with an additional header at the end. */
-  public ProducerRecord<K, V> withHeader(String name, ByteBuffer content) {
+  public ProducerRecord<K, V> withHeader(String name, @Nullable ByteBuffer content) {
     List<Header> more = new ArrayList<>(headers);
     more.add(new Header(name, content));
     return new ProducerRecord<>(topic, partition, timestamp, key, value, more);

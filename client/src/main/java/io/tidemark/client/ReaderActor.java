@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -28,6 +30,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The actor that runs {@link ReaderCore}. */
 final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
@@ -39,21 +42,26 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     CompletableFuture<?> result();
 
     /** Its time limit; null for none. */
-    Duration timeout();
+    @Nullable Duration timeout();
   }
 
   /** Reads the next batches from an offset on. */
   record Read(
-      long offset, int lastEpoch, int maxBytes, Duration timeout, CompletableFuture<Served> result)
+      long offset,
+      int lastEpoch,
+      int maxBytes,
+      @Nullable Duration timeout,
+      CompletableFuture<Served> result)
       implements Call {}
 
   /** An answer, with the broker that gave it and the topic's ID. */
   record Served(FetchResponse response, int broker, UUID topicId) {}
 
-  record Find(Position position, long timestamp, Duration timeout, CompletableFuture<Long> result)
+  record Find(
+      Position position, long timestamp, @Nullable Duration timeout, CompletableFuture<Long> result)
       implements Call {}
 
-  record DeleteBefore(long offset, Duration timeout, CompletableFuture<Long> result)
+  record DeleteBefore(long offset, @Nullable Duration timeout, CompletableFuture<Long> result)
       implements Call {}
 
   record Close() implements Command {}
@@ -90,10 +98,10 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final Deque<Waiting> calls = new ArrayDeque<>();
 
   private final CompletableFuture<Done> ended;
-  private UUID topicId;
+  private @Nullable UUID topicId;
 
   /** The topic that the last records came from; null before the first. */
-  private UUID readFrom;
+  private @Nullable UUID readFrom;
 
   /**
    * Whether the topic was created again since the last read. The caller's offsets are then of the
@@ -170,8 +178,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
               new ReadException(ErrorCode.REQUEST_TIMED_OUT, topic, partition, reason));
       return this;
     }
-    boolean never = call.timeout() == null;
-    calls.add(new Waiting(call, never ? Long.MAX_VALUE : now() + call.timeout().toNanos()));
+    Duration timeout = call.timeout();
+    calls.add(new Waiting(call, timeout == null ? Long.MAX_VALUE : now() + timeout.toNanos()));
     return calls.size() == 1 ? perform(begin(call)) : this;
   }
 
@@ -286,7 +294,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       recreated = false;
       ((Read) calls.remove().call())
           .result()
-          .complete(new Served(deliver.response(), deliver.broker(), topicId));
+          .complete(new Served(deliver.response(), deliver.broker(), requireNonNull(topicId)));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
       Call call = calls.remove().call();
       CompletableFuture<Long> result =

@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes a producer's records, reserves their memory, and passes them to their topics' actors.
@@ -74,8 +75,8 @@ final class RecordSender<K, V> {
   }
 
   /** Returns null if the callback will be called, otherwise the reason why it will not. */
-  RuntimeException offer(
-      ProducerRecord<K, V> record, SendCallback callback, OpenTransaction transaction) {
+  @Nullable RuntimeException offer(
+      ProducerRecord<K, V> record, SendCallback callback, @Nullable OpenTransaction transaction) {
     try {
       OutgoingRecord outgoing = serialized(record, callback);
       if (!memory.tryReserve(outgoing.bytes)) {
@@ -91,7 +92,7 @@ final class RecordSender<K, V> {
   CompletionStage<PendingSend> sendWithRoom(
       ProducerRecord<K, V> record,
       UnaryOperator<SendCallback> decorate,
-      OpenTransaction transaction) {
+      @Nullable OpenTransaction transaction) {
     PendingSend written = new PendingSend();
     OutgoingRecord outgoing;
     try {
@@ -134,8 +135,8 @@ final class RecordSender<K, V> {
   }
 
   /** Passes the record to its topic's actor, which will complete it. Returns null then. */
-  private RuntimeException hand(
-      ProducerRecord<K, V> record, OutgoingRecord outgoing, OpenTransaction transaction) {
+  private @Nullable RuntimeException hand(
+      ProducerRecord<K, V> record, OutgoingRecord outgoing, @Nullable OpenTransaction transaction) {
     try {
       if (transaction != null) {
         transaction.add(topic(record.topic()), outgoing);

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.wire.ReplicaMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one replica.
@@ -26,7 +27,7 @@ public record ReplicaDescription(
     long highWatermark,
     long truncatedRecords,
     long refusedBatches,
-    String failure) {
+    @Nullable String failure) {
 
   static ReplicaDescription of(ReplicaMessage.Described it) {
     return new ReplicaDescription(

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import org.jspecify.annotations.Nullable;
+
 /** Receives the result of a send. One callback can serve many records. */
 @FunctionalInterface
 public interface SendCallback {
@@ -11,5 +13,5 @@ public interface SendCallback {
    * @param failure null when the record was written; otherwise a {@link ProducerException} or a
    *     {@link io.tidemark.serialization.SerializationException}
    */
-  void onCompletion(RecordMetadata written, Throwable failure);
+  void onCompletion(@Nullable RecordMetadata written, @Nullable Throwable failure);
 }

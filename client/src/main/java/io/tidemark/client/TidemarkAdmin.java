@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.client.internal.TopicSearch;
@@ -35,6 +37,7 @@ import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Administers a cluster: topics, consumer groups, replicas, and the voters of the controller
@@ -163,7 +166,9 @@ public final class TidemarkAdmin {
                     .map(
                         id ->
                             new BrokerDescription(
-                                id, cluster.brokers().get(id), !cluster.unfenced().contains(id)))
+                                id,
+                                requireNonNull(cluster.brokers().get(id)),
+                                !cluster.unfenced().contains(id)))
                     .toList());
   }
 
@@ -187,7 +192,7 @@ public final class TidemarkAdmin {
         .thenApply(found -> ((QuorumDescribed) found).quorum());
   }
 
-  private CompletionStage<Void> change(String topic, ControllerRequest request) {
+  private CompletionStage<Void> change(@Nullable String topic, ControllerRequest request) {
     return metadata.require(topic, request).thenApply(done -> null);
   }
 
@@ -260,7 +265,7 @@ public final class TidemarkAdmin {
    * @param brokers the preferred leader first; null cancels a move. It replaces a move under way
    */
   public CompletionStage<Void> reassignPartition(
-      String topic, int partition, List<Integer> brokers) {
+      String topic, int partition, @Nullable List<Integer> brokers) {
     return change(topic, new AlterPartitionReassignment(topic, partition, brokers));
   }
 

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point for clients: it creates readers and manages topics, and {@link ProducerSettings}
@@ -243,7 +244,7 @@ public final class TidemarkClient {
    * unknown topic has no ID and no partitions. Fails with {@link TopicException} when no broker
    * answers.
    */
-  public CompletionStage<TopicDescription> describeTopic(String topic) {
+  public CompletionStage<TopicDescription> describeTopic(@Nullable String topic) {
     return metadata.describeTopic(topic);
   }
 }

@@ -2,13 +2,14 @@ package io.tidemark.client;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
+import org.jspecify.annotations.Nullable;
 
 /** A request about a topic or the cluster failed. */
 public final class TopicException extends TidemarkException {
 
   static final String NOT_AUTHORIZED = "this client is not authorized for the topic; add an ACL";
 
-  TopicException(ErrorCode error, String topic, String reason) {
+  TopicException(ErrorCode error, @Nullable String topic, String reason) {
     super(error, text(error, topic == null ? "the cluster" : "topic '" + topic + "'", reason));
   }
 

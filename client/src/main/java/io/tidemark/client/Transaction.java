@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.tidemark.client.core.OutgoingRecord;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.protocol.CommittedOffset;
@@ -18,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the records and offsets of one transaction; see {@link Producer#transact}. Thread-safe.
@@ -29,17 +32,17 @@ public final class Transaction<K, V> {
   private final RecordSender<K, V> sender;
   private final RecordSender.OpenTransaction adding = this::add;
   private final Set<RecordSender.Topic> topics = Collections.newSetFromMap(new IdentityHashMap<>());
-  private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
+  private final IdentityHashMap<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final AtomicLong acknowledged = new AtomicLong();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   /** The records that wait for the end of the previous transaction; null after it. */
-  private List<Held> held = new ArrayList<>();
+  private @Nullable List<Held> held = new ArrayList<>();
 
   /** Null unless the transaction has begun. */
-  private TransactionalProducer identity;
+  private @Nullable TransactionalProducer identity;
 
   private long sent;
   private boolean open = true;
@@ -108,7 +111,7 @@ public final class Transaction<K, V> {
     };
   }
 
-  void fail(Throwable reason) {
+  void fail(@Nullable Throwable reason) {
     failure.compareAndSet(null, reason);
   }
 
@@ -125,8 +128,9 @@ public final class Transaction<K, V> {
   }
 
   private void pass(RecordSender.Topic topic, OutgoingRecord record) {
-    if (failure.get() != null) {
-      sender.drop(record, failure.get());
+    Throwable failed = failure.get();
+    if (failed != null) {
+      sender.drop(record, failed);
       return;
     }
     if (topics.add(topic)) {
@@ -137,7 +141,7 @@ public final class Transaction<K, V> {
   }
 
   /** The body has ended, with this exception or with null. */
-  void close(Throwable thrown) {
+  void close(@Nullable Throwable thrown) {
     fail(thrown);
     synchronized (this) {
       open = false;
@@ -150,9 +154,9 @@ public final class Transaction<K, V> {
    *
    * @param begun null when the transaction has failed instead
    */
-  CompletionStage<Void> write(TransactionalProducer begun) {
+  CompletionStage<Void> write(@Nullable TransactionalProducer begun) {
     synchronized (this) {
-      List<Held> waiting = held;
+      List<Held> waiting = requireNonNull(held);
       identity = begun;
       held = null;
       waiting.forEach(each -> each.records().forEach(record -> pass(each.topic(), record)));
@@ -164,7 +168,7 @@ public final class Transaction<K, V> {
   }
 
   /** Null when the written transaction may be committed. */
-  Throwable failure() {
+  @Nullable Throwable failure() {
     if (acknowledged.get() < sent) {
       fail(new IllegalStateException("the producer has ended"));
     }

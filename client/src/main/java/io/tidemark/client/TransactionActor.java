@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -29,6 +31,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The actor that runs {@link TransactionCore}. */
 final class TransactionActor extends AbstractBehavior<TransactionActor.Command> {
@@ -62,7 +65,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
   private final ActorRef<GroupAnswered> groupAnswers;
   private final Map<Integer, String> brokers = new HashMap<>();
   private final long origin = System.nanoTime();
-  private CompletableFuture<TransactionEffect> result;
+  private @Nullable CompletableFuture<TransactionEffect> result;
   private boolean ticking;
 
   private TransactionActor(
@@ -175,7 +178,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     } else if (effect instanceof TransactionEffect.ForgetReplica forget) {
       replicas.forget(forget.broker(), forget.partition());
     } else if (effect instanceof TransactionEffect.Result) {
-      result.complete(effect);
+      requireNonNull(result).complete(effect);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Streams that consume, transform and produce exactly once, as in Alpakka Kafka. Each transaction
@@ -126,7 +127,7 @@ public final class Transactional {
       Envelope<K, V> envelope,
       List<ProducerRecord<ByteBuffer, ByteBuffer>> records,
       long bytes,
-      SerializationException failure) {
+      @Nullable SerializationException failure) {
 
     static <K, V> Serialized<K, V> of(Envelope<K, V> envelope, ProducerSettings<K, V> settings) {
       try {

@@ -1,4 +1,8 @@
 /**
- * The public API for producers, consumers, readers and administration, and the actors behind it.
+ * Producers, consumers, readers and administration, with the actors behind them. Start at {@link
+ * io.tidemark.client.TidemarkClient}.
  */
+@NullMarked
 package io.tidemark.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts bytes to keys or values. All threads share one instance. It is never called for a null
@@ -21,7 +22,7 @@ public interface Deserializer<T> {
    * @throws Exception when the bytes are not a valid T. The stream then fails with a {@link
    *     SerializationException} that contains the record's position and the cause
    */
-  T deserialize(String topic, ByteBuffer data) throws Exception;
+  @Nullable T deserialize(String topic, ByteBuffer data) throws Exception;
 
   static Deserializer<byte[]> bytes() {
     return (topic, data) -> {

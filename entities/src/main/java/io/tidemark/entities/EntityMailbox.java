@@ -11,6 +11,7 @@ import akka.dispatch.UnboundedMessageQueueSemantics;
 import com.typesafe.config.Config;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
@@ -57,7 +58,7 @@ public final class EntityMailbox
     }
 
     @Override
-    public Envelope dequeue() {
+    public @Nullable Envelope dequeue() {
       return queue.isEmpty() || !gate.admits(owner) ? null : queue.pollFirst();
     }
 

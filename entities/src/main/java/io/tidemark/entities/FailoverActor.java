@@ -62,6 +62,8 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final FailoverCore core;
   private final KeepMajority fallback;
   private final FailoverTimes times;
+
+  @SuppressWarnings("NullAway.Init") // The first message sets it.
   private Node tidemark;
 
   FailoverActor() {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which members of the Akka cluster may run entities, by what the controller quorum has
@@ -48,7 +49,7 @@ final class FailoverCore {
   private final Map<Long, Long> unreachableSince = new HashMap<>();
   private Map<Long, Broker> brokers = Map.of();
   private long seenOffset;
-  private UUID registered;
+  private @Nullable UUID registered;
   private boolean ran;
   private long pausedSince;
   private boolean pauseReported;
@@ -150,7 +151,8 @@ final class FailoverCore {
       return out;
     }
     if (registered != null) {
-      lease.due(now).ifPresent(id -> out.add(new Confirm(id, registered)));
+      UUID incarnation = registered;
+      lease.due(now).ifPresent(id -> out.add(new Confirm(id, incarnation)));
     }
     fallback.timePassed(others, it -> isFenced(it, now), lease.isValid(now), now);
     if (fallback.mustRestart()) {

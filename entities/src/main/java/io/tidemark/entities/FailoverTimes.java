@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures fail-overs, from a node's failure to its removal from the Akka cluster. The quorum's
@@ -23,7 +24,7 @@ final class FailoverTimes {
     private long failedAt = NOT_YET;
     private long removedAt = NOT_YET;
     private boolean left;
-    private Broker fenced;
+    private @Nullable Broker fenced;
     private int controllerId;
   }
 

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tidemark.metrics.Latencies;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Durations as counters with the tag {@code le}, the upper bound in seconds. Each count includes
@@ -23,7 +24,7 @@ final class Histogram {
    * @param times null while there are none
    */
   static void bind(
-      MeterRegistry registry, String name, List<String> tags, Supplier<Latencies> times) {
+      MeterRegistry registry, String name, List<String> tags, Supplier<@Nullable Latencies> times) {
     for (int power : BOUNDS) {
       long bound = 1L << power;
       bind(registry, name, tags, Double.toString(bound / 1e9), times, bound - 1);
@@ -36,7 +37,7 @@ final class Histogram {
       String name,
       List<String> tags,
       String label,
-      Supplier<Latencies> times,
+      Supplier<@Nullable Latencies> times,
       long bound) {
     FunctionCounter.builder("tidemark." + name + ".duration", times, it -> countOf(it.get(), bound))
         .tags(tags.toArray(String[]::new))
@@ -45,7 +46,7 @@ final class Histogram {
         .register(registry);
   }
 
-  private static double countOf(Latencies times, long bound) {
+  private static double countOf(@Nullable Latencies times, long bound) {
     return times == null ? 0 : times.countUpTo(bound);
   }
 }

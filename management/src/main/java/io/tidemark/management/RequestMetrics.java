@@ -9,6 +9,7 @@ import io.tidemark.security.RequestCount;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that a node answers. Rare kinds have no metrics, to keep the number of series low.
@@ -63,7 +64,7 @@ final class RequestMetrics {
     return node.requests().stream().filter(it -> it.request().equals(kind)).mapToLong(value).sum();
   }
 
-  private Latencies timesOf(String kind) {
+  private @Nullable Latencies timesOf(String kind) {
     return node.requests().stream()
         .filter(it -> it.request().equals(kind))
         .map(RequestCount::times)

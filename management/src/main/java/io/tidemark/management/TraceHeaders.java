@@ -12,6 +12,8 @@ import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** A W3C trace context in the headers of a record. */
 final class TraceHeaders implements TextMapGetter<List<Header>> {
@@ -49,11 +51,16 @@ final class TraceHeaders implements TextMapGetter<List<Header>> {
   }
 
   @Override
-  public String get(List<Header> headers, String key) {
+  public @Nullable String get(@Nullable List<Header> headers, String key) {
+    if (headers == null) {
+      return null;
+    }
     return headers.stream()
-        .filter(it -> it.key().equals(key) && it.value() != null)
+        .filter(it -> it.key().equals(key))
+        .map(Header::value)
+        .filter(Objects::nonNull)
         .reduce((earlier, later) -> later)
-        .map(it -> UTF_8.decode(it.value().duplicate()).toString())
+        .map(it -> UTF_8.decode(it.duplicate()).toString())
         .orElse(null);
   }
 }

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One access rule, as Kafka's {@code AclBinding} (KIP-11, KIP-290).
@@ -115,7 +116,7 @@ public record Acl(
   }
 
   /** Describes why the rule is invalid; null for a valid one. */
-  public String problem() {
+  public @Nullable String problem() {
     if (name.isEmpty() || Math.max(name.length(), principal.length()) > MAX_NAME_LENGTH) {
       return "the name and the principal of an ACL must have 1 to %d characters"
           .formatted(MAX_NAME_LENGTH);

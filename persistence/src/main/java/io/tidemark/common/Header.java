@@ -1,6 +1,7 @@
 package io.tidemark.common;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A header of a record. Keys may repeat.
@@ -8,4 +9,4 @@ import java.nio.ByteBuffer;
  * @param key never null
  * @param value null when absent, which is not the same as empty
  */
-public record Header(String key, ByteBuffer value) {}
+public record Header(String key, @Nullable ByteBuffer value) {}

@@ -1,5 +1,7 @@
 package io.tidemark.common;
 
+import java.util.Objects;
+
 /**
  * The base of all exceptions of the API. The subclass says what has failed, and {@link #error} why.
  */
@@ -14,6 +16,11 @@ public abstract class TidemarkException extends RuntimeException {
   protected TidemarkException(ErrorCode error, String message, Throwable cause) {
     super(message, cause);
     this.error = error;
+  }
+
+  @Override
+  public String getMessage() {
+    return Objects.requireNonNullElse(super.getMessage(), error.name());
   }
 
   /** The reason, with Kafka's name and number. */

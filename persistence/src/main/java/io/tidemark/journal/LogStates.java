@@ -3,7 +3,6 @@ package io.tidemark.journal;
 import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Content;
-import io.tidemark.journal.snapshot.SnapshotFiles.Key;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEventCodec;
@@ -82,7 +81,8 @@ final class LogStates {
         (persistenceId, state) -> {
           try {
             if (isNewer(persistenceId, state)) {
-              Key key = new Key(state.sequenceNr(), System.currentTimeMillis());
+              SnapshotFiles.Key key =
+                  new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
               byte[] bytes = serializer.toBinary(state);
               snapshots.saveUnforced(
                   persistenceId,
@@ -99,7 +99,7 @@ final class LogStates {
   }
 
   private boolean isNewer(String persistenceId, LogState state) throws IOException {
-    List<Key> known = snapshots.list(persistenceId);
+    List<SnapshotFiles.Key> known = snapshots.list(persistenceId);
     long snapshot = known.isEmpty() ? 0 : known.get(0).sequenceNr();
     return snapshot < state.sequenceNr() && logs.log(persistenceId).holds(state.sequenceNr());
   }

@@ -13,7 +13,6 @@ import akka.serialization.Serializers;
 import com.typesafe.config.Config;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Content;
-import io.tidemark.journal.snapshot.SnapshotFiles.Key;
 import io.tidemark.log.LogState;
 import java.io.IOException;
 import java.util.List;
@@ -96,14 +95,14 @@ public final class SegmentSnapshotStore extends SnapshotStore {
     if (state == old) {
       return stored;
     }
-    Key key = new Key(state.sequenceNr(), System.currentTimeMillis());
+    SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
     return Optional.of(SelectedSnapshot.create(metadata(persistenceId, key), state));
   }
 
   private Optional<SelectedSnapshot> load(String persistenceId, SnapshotSelectionCriteria criteria)
       throws IOException {
-    List<Key> candidates = select(persistenceId, matching(criteria));
-    for (Key key : candidates) {
+    List<SnapshotFiles.Key> candidates = select(persistenceId, matching(criteria));
+    for (SnapshotFiles.Key key : candidates) {
       Optional<Content> content = files.load(persistenceId, key);
       if (content.isPresent()) {
         Object snapshot =
@@ -130,11 +129,11 @@ public final class SegmentSnapshotStore extends SnapshotStore {
     return Optional.empty();
   }
 
-  private static SnapshotMetadata metadata(String persistenceId, Key key) {
+  private static SnapshotMetadata metadata(String persistenceId, SnapshotFiles.Key key) {
     return new SnapshotMetadata(persistenceId, key.sequenceNr(), key.timestamp());
   }
 
-  private static Predicate<Key> matching(SnapshotSelectionCriteria criteria) {
+  private static Predicate<SnapshotFiles.Key> matching(SnapshotSelectionCriteria criteria) {
     return key ->
         key.sequenceNr() >= criteria.minSequenceNr()
             && key.sequenceNr() <= criteria.maxSequenceNr()
@@ -142,7 +141,8 @@ public final class SegmentSnapshotStore extends SnapshotStore {
             && key.timestamp() <= criteria.maxTimestamp();
   }
 
-  private List<Key> select(String persistenceId, Predicate<Key> predicate) throws IOException {
+  private List<SnapshotFiles.Key> select(
+      String persistenceId, Predicate<SnapshotFiles.Key> predicate) throws IOException {
     return files.list(persistenceId).stream().filter(predicate).toList();
   }
 
@@ -158,7 +158,8 @@ public final class SegmentSnapshotStore extends SnapshotStore {
                   Serializers.manifestFor(serializer, snapshot),
                   serialization.serialize(snapshot).get());
           String id = metadata.persistenceId();
-          Key key = new Key(metadata.sequenceNr(), metadata.timestamp());
+          SnapshotFiles.Key key =
+              new SnapshotFiles.Key(metadata.sequenceNr(), metadata.timestamp());
           files.save(id, key, content, () -> storage.logs().log(id).checkpoints().checkpoint());
           dropOld(id);
           return null;
@@ -166,7 +167,7 @@ public final class SegmentSnapshotStore extends SnapshotStore {
   }
 
   private void dropOld(String persistenceId) throws IOException {
-    List<Key> newestFirst = files.list(persistenceId);
+    List<SnapshotFiles.Key> newestFirst = files.list(persistenceId);
     if (keep > 0 && newestFirst.size() > keep) {
       files.delete(persistenceId, newestFirst.subList(keep, newestFirst.size()));
     }
@@ -186,7 +187,7 @@ public final class SegmentSnapshotStore extends SnapshotStore {
     return delete(persistenceId, matching(criteria));
   }
 
-  private Future<Void> delete(String persistenceId, Predicate<Key> predicate) {
+  private Future<Void> delete(String persistenceId, Predicate<SnapshotFiles.Key> predicate) {
     return now(
         () -> {
           files.delete(persistenceId, select(persistenceId, predicate));

@@ -41,7 +41,7 @@ public final class Latencies {
       return bucket;
     }
     int exponent = (bucket >>> STEPS_BITS) - 1;
-    long step = (bucket & (STEPS - 1)) + STEPS;
+    long step = (long) (bucket & (STEPS - 1)) + STEPS;
     return ((step + 1) << exponent) - 1;
   }
 

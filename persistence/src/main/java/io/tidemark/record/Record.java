@@ -14,5 +14,6 @@ import java.util.List;
  * @param value null when absent (a tombstone), which is not the same as empty
  * @param headers in the order in which the producer added them; never null
  */
+@SuppressWarnings("JavaLangClash") // Kafka's name.
 public record Record(
     long offset, long timestamp, ByteBuffer key, ByteBuffer value, List<Header> headers) {}

@@ -202,7 +202,7 @@ public final class RecordBatchBuilder {
    */
   private static long bodyBytes(
       int deltaBytes, int number, ByteBuffer key, ByteBuffer value, List<Header> headers) {
-    long bytes = ATTRIBUTE_BYTES + deltaBytes + Varint.sizeOf(number);
+    long bytes = (long) ATTRIBUTE_BYTES + deltaBytes + Varint.sizeOf(number);
     bytes += sizedBytes(key) + sizedBytes(value) + Varint.sizeOf(headers.size());
     for (int i = 0; i < headers.size(); i++) {
       int name = Utf8.length(headers.get(i).key());

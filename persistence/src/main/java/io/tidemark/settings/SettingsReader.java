@@ -86,6 +86,7 @@ public final class SettingsReader {
    *
    * @throws IllegalArgumentException with the path, the value and the allowed values
    */
+  @SuppressWarnings("TypeParameterUnusedInFormals") // It never returns.
   public <T> T fail(String path, Object value, String allowed) {
     throw new IllegalArgumentException(path + " is " + value + "; allowed: " + allowed);
   }

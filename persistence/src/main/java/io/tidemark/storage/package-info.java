@@ -1,5 +1,8 @@
 /**
  * The local storage as applications see it: its statistics, and the read journal for their own
- * persistent actors. The journal and the snapshot store are chosen in the configuration.
+ * persistent actors. Start at {@link io.tidemark.storage.TidemarkStorage}.
  */
+@NullMarked
 package io.tidemark.storage;
+
+import org.jspecify.annotations.NullMarked;

@@ -92,6 +92,7 @@ public final class Proxies {
     return listener.number();
   }
 
+  @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with its own array.
   private static boolean hasHeaders(ByteBuffer bytes) {
     int length = Math.min(bytes.remaining(), MAX_HEADER_BYTES);
     boolean hasEnd = new String(bytes.array(), 0, length, ISO_8859_1).contains("\r\n\r\n");

@@ -3,7 +3,6 @@ package io.tidemark.metadata;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.CborCodec;
@@ -39,22 +38,26 @@ public final class MetadataRecordCodec {
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   @JsonSubTypes({
-    @Type(value = MetadataRecord.LeaderStarted.class, name = "leader-started"),
-    @Type(value = MetadataRecord.BrokerRegistered.class, name = "broker-registered"),
-    @Type(value = MetadataRecord.BrokerFenced.class, name = "broker-fenced"),
-    @Type(value = MetadataRecord.BrokerUnfenced.class, name = "broker-unfenced"),
-    @Type(value = MetadataRecord.BrokerShuttingDown.class, name = "broker-shutting-down"),
-    @Type(value = MetadataRecord.BrokerUnregistered.class, name = "broker-unregistered"),
-    @Type(value = MetadataRecord.BrokerSnapshot.class, name = "broker-snapshot"),
-    @Type(value = MetadataRecord.ClusterNamed.class, name = "cluster-named"),
-    @Type(value = MetadataRecord.TopicCreated.class, name = "topic-created"),
-    @Type(value = MetadataRecord.TopicConfigured.class, name = "topic-configured"),
-    @Type(value = MetadataRecord.TopicDeleted.class, name = "topic-deleted"),
-    @Type(value = MetadataRecord.PartitionChanged.class, name = "partition-changed"),
-    @Type(value = MetadataRecord.ProducerIdsGiven.class, name = "producer-ids-given"),
-    @Type(value = MetadataRecord.NoOperation.class, name = "no-operation"),
-    @Type(value = MetadataRecord.AclCreated.class, name = "acl-created"),
-    @Type(value = MetadataRecord.AclDeleted.class, name = "acl-deleted"),
+    @JsonSubTypes.Type(value = MetadataRecord.LeaderStarted.class, name = "leader-started"),
+    @JsonSubTypes.Type(value = MetadataRecord.BrokerRegistered.class, name = "broker-registered"),
+    @JsonSubTypes.Type(value = MetadataRecord.BrokerFenced.class, name = "broker-fenced"),
+    @JsonSubTypes.Type(value = MetadataRecord.BrokerUnfenced.class, name = "broker-unfenced"),
+    @JsonSubTypes.Type(
+        value = MetadataRecord.BrokerShuttingDown.class,
+        name = "broker-shutting-down"),
+    @JsonSubTypes.Type(
+        value = MetadataRecord.BrokerUnregistered.class,
+        name = "broker-unregistered"),
+    @JsonSubTypes.Type(value = MetadataRecord.BrokerSnapshot.class, name = "broker-snapshot"),
+    @JsonSubTypes.Type(value = MetadataRecord.ClusterNamed.class, name = "cluster-named"),
+    @JsonSubTypes.Type(value = MetadataRecord.TopicCreated.class, name = "topic-created"),
+    @JsonSubTypes.Type(value = MetadataRecord.TopicConfigured.class, name = "topic-configured"),
+    @JsonSubTypes.Type(value = MetadataRecord.TopicDeleted.class, name = "topic-deleted"),
+    @JsonSubTypes.Type(value = MetadataRecord.PartitionChanged.class, name = "partition-changed"),
+    @JsonSubTypes.Type(value = MetadataRecord.ProducerIdsGiven.class, name = "producer-ids-given"),
+    @JsonSubTypes.Type(value = MetadataRecord.NoOperation.class, name = "no-operation"),
+    @JsonSubTypes.Type(value = MetadataRecord.AclCreated.class, name = "acl-created"),
+    @JsonSubTypes.Type(value = MetadataRecord.AclDeleted.class, name = "acl-deleted"),
   })
   private interface Kinds {}
 

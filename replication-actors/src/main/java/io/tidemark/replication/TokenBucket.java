@@ -45,7 +45,7 @@ public final class TokenBucket {
     double gained =
         filled ? (now - filledAt) * (bytesPerSecond / NANOS_PER_SECOND) : bytesPerSecond;
     if (gained > 0) {
-      tokens = Math.min(bytesPerSecond, tokens + gained);
+      tokens = Math.min((double) bytesPerSecond, tokens + gained);
       filledAt = now;
       filled = true;
     }

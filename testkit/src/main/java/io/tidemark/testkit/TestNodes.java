@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -160,7 +161,7 @@ final class TestNodes {
     return running(id, running.get(id));
   }
 
-  private static ActorSystem<Void> running(int id, ActorSystem<Void> system) {
+  private static ActorSystem<Void> running(int id, @Nullable ActorSystem<Void> system) {
     if (system == null) {
       throw new IllegalStateException("node " + id + " does not run");
     }

@@ -1,5 +1,7 @@
 package io.tidemark.testkit;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -49,9 +52,9 @@ public final class TidemarkTestKit
   /** How many test classes it runs for: a class, and those that are nested in it. */
   private int classes;
 
-  private TestDirectory directory;
-  private TestNodes nodes;
-  private TidemarkClient client;
+  private @Nullable TestDirectory directory;
+  private @Nullable TestNodes nodes;
+  private @Nullable TidemarkClient client;
 
   private TidemarkTestKit(int size, Config more) {
     this.size = size;
@@ -139,7 +142,7 @@ public final class TidemarkTestKit
     nodes.killAll();
     nodes = null;
     client = null;
-    directory.close();
+    requireNonNull(directory).close();
   }
 
   private TestNodes nodes() {
@@ -200,9 +203,10 @@ public final class TidemarkTestKit
    * @param isolation with READ_COMMITTED it waits until all open transactions have ended
    * @param <V> type of the values
    */
-  public <V> List<V> read(String topic, Deserializer<V> values, IsolationLevel isolation) {
+  public <V> List<@Nullable V> read(
+      String topic, Deserializer<V> values, IsolationLevel isolation) {
     int partitions = await(topic, found -> !found.partitions().isEmpty()).partitions().size();
-    List<V> all = new ArrayList<>();
+    List<@Nullable V> all = new ArrayList<>();
     for (int i = 0; i < partitions; i++) {
       PartitionReader ends = TestNodes.await(client().reader(topic, i));
       PartitionReader reader = TestNodes.await(client().reader(topic, i, isolation));
@@ -319,7 +323,7 @@ public final class TidemarkTestKit
 
   /** Asks again until it holds. */
   private static TopicDescription await(
-      TidemarkClient client, String topic, Predicate<TopicDescription> condition) {
+      TidemarkClient client, @Nullable String topic, Predicate<TopicDescription> condition) {
     long until = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       TopicDescription found =

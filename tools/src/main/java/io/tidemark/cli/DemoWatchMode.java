@@ -11,14 +11,13 @@ final class DemoWatchMode {
 
   private static final long LAST_LOOK_SECONDS = 8;
 
-  private final Progress progress;
   private final long start = System.nanoTime();
 
   /**
    * @param address the management port of a node that survives
    */
   DemoWatchMode(String address, Progress progress) {
-    this.progress = progress;
+
     String url = "http://" + address + "/tidemark/";
     progress.report("watch it at " + url);
     String opener = System.getProperty("os.name").startsWith("Mac") ? "open" : "xdg-open";
@@ -39,7 +38,7 @@ final class DemoWatchMode {
 
   /** Keeps the cluster for a last look. */
   void linger() throws InterruptedException {
-    if (System.console() == null) {
+    if (!Progress.hasTerminal()) {
       TimeUnit.SECONDS.sleep(LAST_LOOK_SECONDS);
     } else {
       System.console()

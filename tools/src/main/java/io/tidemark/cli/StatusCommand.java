@@ -3,6 +3,7 @@ package io.tidemark.cli;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.cli.local.Progress;
 import io.tidemark.management.status.Status;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,7 +54,7 @@ final class StatusCommand implements Callable<Integer> {
     URI uri = uri();
     ObjectMapper mapper =
         new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-    String clear = watch && !json && System.console() != null ? CLEAR_SCREEN : "";
+    String clear = watch && !json && Progress.hasTerminal() ? CLEAR_SCREEN : "";
     while (true) {
       Outcome outcome = ask(uri, mapper);
       System.out.println(clear + outcome.text());

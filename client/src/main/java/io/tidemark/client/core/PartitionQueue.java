@@ -308,6 +308,7 @@ final class PartitionQueue {
   }
 
   /** Acknowledges batches in the order of their sequences, whatever the order of the answers. */
+  @SuppressWarnings("ByteBufferBackingArray") // The pool gets back the whole array.
   private void acknowledge(List<ProducerEffect> out) {
     while (!inFlight.isEmpty() && inFlight.peek().isWritten()) {
       OutgoingBatch batch = inFlight.poll();

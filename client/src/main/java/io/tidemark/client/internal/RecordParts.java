@@ -6,6 +6,7 @@ import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes and deserializes a record's key or value. Null stays null, and any exception becomes a
@@ -18,8 +19,8 @@ public final class RecordParts {
    * @param partition −1 when no partition was chosen
    * @throws SerializationException with the serializer's exception as its cause
    */
-  public static <T> ByteBuffer serialize(
-      RecordPart part, Serializer<? super T> with, String topic, int partition, T data) {
+  public static <T> @Nullable ByteBuffer serialize(
+      RecordPart part, Serializer<? super T> with, String topic, int partition, @Nullable T data) {
     if (data == null) {
       return null;
     }
@@ -34,13 +35,13 @@ public final class RecordParts {
    * @param data the deserializer may change its position
    * @throws SerializationException with the deserializer's exception as its cause
    */
-  public static <T> T deserialize(
+  public static <T> @Nullable T deserialize(
       RecordPart part,
       Deserializer<? extends T> with,
       String topic,
       int partition,
       long offset,
-      ByteBuffer data) {
+      @Nullable ByteBuffer data) {
     if (data == null) {
       return null;
     }

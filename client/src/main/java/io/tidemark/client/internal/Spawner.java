@@ -49,6 +49,7 @@ public final class Spawner {
     this.parent = system.systemActorOf(behavior, name, Props.empty());
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
   public <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {
     CompletableFuture<ActorRef<T>> started = new CompletableFuture<>();
     pending.add(started);

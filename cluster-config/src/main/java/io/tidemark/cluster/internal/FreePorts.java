@@ -20,6 +20,7 @@ public final class FreePorts {
   private FreePorts() {}
 
   /** Different ports, all free now. They are not reserved. */
+  @SuppressWarnings("AddressSelection") // It is an address, not a name.
   public static List<Integer> find(int count) {
     List<ServerSocket> reserved = new ArrayList<>();
     while (reserved.size() < count) {
@@ -28,7 +29,6 @@ public final class FreePorts {
         reserved.add(new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1")));
       } catch (BindException e) {
         // The port is in use: try another one.
-        continue;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -87,6 +87,7 @@ final class OpaqueMembers {
         });
   }
 
+  @SuppressWarnings("ByteBufferBackingArray") // The buffer wraps a whole array.
   private static JoinGroupResponseData encode(Joined joined, JoinGroupRequest request) {
     var response =
         new JoinGroupResponseData()

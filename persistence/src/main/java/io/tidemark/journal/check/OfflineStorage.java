@@ -226,7 +226,8 @@ public final class OfflineStorage {
                 content.map(SnapshotFiles.Content::manifest).orElse(""),
                 content.map(it -> ByteBuffer.wrap(it.payload())).orElse(null)));
       } catch (NoSuchFileException deletedMeanwhile) {
-        continue;
+        // A deleted file does not count.
+
       }
     }
   }

@@ -105,7 +105,8 @@ public final class Scrub {
       try {
         bytes += Files.size(file);
       } catch (NoSuchFileException deletedMeanwhile) {
-        continue;
+        // A deleted file does not count.
+
       }
     }
     return bytes;

@@ -113,7 +113,7 @@ public final class GroupCommit {
 
   public void commit(List<Task> tasks) {
     Map<SegmentLog, Written> group = new LinkedHashMap<>();
-    Map<Task, Throwable> refused = new IdentityHashMap<>();
+    IdentityHashMap<Task, Throwable> refused = new IdentityHashMap<>();
     for (Task task : tasks) {
       append(task, group, refused);
     }

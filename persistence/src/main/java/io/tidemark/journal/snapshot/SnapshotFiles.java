@@ -161,7 +161,9 @@ public final class SnapshotFiles {
     if (!isWhole(bytes) || file.getInt() != MAGIC || file.getInt() != VERSION) {
       return Optional.empty();
     }
-    boolean sameKey = file.getLong() == key.sequenceNr() & file.getLong() == key.timestamp();
+    long sequenceNr = file.getLong();
+    long timestamp = file.getLong();
+    boolean sameKey = sequenceNr == key.sequenceNr() && timestamp == key.timestamp();
     int serializerId = file.getInt();
     int manifestLength = file.getInt();
     int payloadLength = file.getInt();

@@ -3,7 +3,6 @@ package io.tidemark.coordinator.group;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.protocol.CborCodec;
 import io.tidemark.protocol.CommittedOffset;
@@ -41,14 +40,16 @@ public final class GroupRecordCodec {
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   @JsonSubTypes({
-    @Type(value = GroupRecord.CoordinatorStarted.class, name = "coordinator-started"),
-    @Type(value = GroupRecord.GroupChanged.class, name = "group-changed"),
-    @Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
-    @Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
-    @Type(value = GroupRecord.ClassicGroupChanged.class, name = "classic-group-changed"),
-    @Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
-    @Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
-    @Type(value = GroupRecord.GroupExpired.class, name = "group-expired"),
+    @JsonSubTypes.Type(value = GroupRecord.CoordinatorStarted.class, name = "coordinator-started"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupChanged.class, name = "group-changed"),
+    @JsonSubTypes.Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
+    @JsonSubTypes.Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
+    @JsonSubTypes.Type(
+        value = GroupRecord.ClassicGroupChanged.class,
+        name = "classic-group-changed"),
+    @JsonSubTypes.Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupExpired.class, name = "group-expired"),
   })
   private interface Kinds {}
 

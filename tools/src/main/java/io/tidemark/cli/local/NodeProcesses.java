@@ -61,6 +61,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /** One of a node's ports beside its actor system's. */
+  @SuppressWarnings("EnumOrdinal") // Only an index within this process.
   public int portOf(int id, Port port) {
     return ports.get(count() * (1 + port.ordinal()) + id - 1);
   }
@@ -113,7 +114,7 @@ public final class NodeProcesses implements AutoCloseable {
       throw new IllegalStateException("node " + id + " is not started: all were ended");
     }
 
-    Path nodeDirectory = Files.createDirectories(directoryOf(id));
+    Files.createDirectories(directoryOf(id));
     List<String> command = new ArrayList<>(launch.java());
     for (Port port : Port.values()) {
       command.add("-D" + port.setting() + "=" + portOf(id, port));

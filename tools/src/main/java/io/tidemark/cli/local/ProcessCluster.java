@@ -24,7 +24,7 @@ public final class ProcessCluster {
   /** The name of actor systems: all nodes of a cluster have it in common, and their clients too. */
   public static final String SYSTEM = "tidemark";
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long POLL_MILLIS = 50;
 
   private final NodeProcesses nodes;

@@ -1,5 +1,6 @@
 package io.tidemark.cli.local;
 
+import java.io.Console;
 import java.io.PrintStream;
 import java.util.function.LongSupplier;
 
@@ -32,7 +33,7 @@ public final class Progress {
 
   /** Standard error: what a program wants to read is on standard output. */
   public static Progress onStandardError() {
-    return new Progress(System.err, System.console() != null && System.getenv("TERM") != null);
+    return new Progress(System.err, hasTerminal() && System.getenv("TERM") != null);
   }
 
   public synchronized void show(String what, long done, long all) {
@@ -73,5 +74,16 @@ public final class Progress {
       open = false;
     }
     shown = "";
+  }
+
+  /** Whether a person watches. From JDK 22 to 24, there is a console even when output is piped. */
+  @SuppressWarnings("SystemConsoleNull")
+  public static boolean hasTerminal() {
+    Console console = System.console();
+    try {
+      return console != null && (boolean) Console.class.getMethod("isTerminal").invoke(console);
+    } catch (ReflectiveOperationException beforeJdk22) {
+      return true;
+    }
   }
 }

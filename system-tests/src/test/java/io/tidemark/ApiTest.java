@@ -1,0 +1,176 @@
+package io.tidemark;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Consumer;
+import io.tidemark.client.Producer;
+import io.tidemark.common.TidemarkException;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The border of the public API, whose packages the main {@code pom.xml} lists. */
+class ApiTest {
+  private static final Path HOME = Path.of("..");
+  private static final Pattern OWN_TYPE =
+      Pattern.compile("io\\.tidemark(\\.[a-z]\\w*)*\\.[A-Z][\\w$]*(?![\\w$.(])");
+
+  private static List<String> packages;
+  private static List<Class<?>> api;
+  private static Set<String> names;
+
+  @BeforeAll
+  static void readApi() throws Exception {
+    Matcher list =
+        Pattern.compile("<api.packages>(.+)</api.packages>")
+            .matcher(Files.readString(HOME.resolve("pom.xml")));
+    assertTrue(list.find(), "pom.xml has no property api.packages");
+    packages = List.of(list.group(1).split(":"));
+    api = new ArrayList<>();
+    for (String name : packages) {
+      for (Path source : list(foldersOf(name).get(0))) {
+        String file = source.getFileName().toString();
+        if (file.endsWith(".java")) {
+          addIfVisible(load(name + "." + file.replace(".java", "")));
+        }
+      }
+    }
+    names = api.stream().map(Class::getName).collect(Collectors.toSet());
+    assertTrue(api.containsAll(List.of(Producer.class, Consumer.Control.class)));
+  }
+
+  @Test
+  void signatures_of_the_api_show_no_other_types_of_tidemark() {
+    assertEquals(List.of(), api.stream().flatMap(ApiTest::leaks).toList());
+  }
+
+  @Test
+  void the_check_finds_a_type_in_each_part_of_a_signature() {
+    assertEquals(9, leaks(Leaky.class).filter(it -> it.contains("$Hidden is")).count());
+  }
+
+  @Test
+  void exceptions_of_the_api_share_one_base_and_their_names_end_in_exception() {
+    List<Class<?>> exceptions = api.stream().filter(Throwable.class::isAssignableFrom).toList();
+
+    assertTrue(exceptions.size() > 1);
+    assertEquals(
+        List.of(),
+        exceptions.stream()
+            .filter(
+                it ->
+                    !TidemarkException.class.isAssignableFrom(it)
+                        || !it.getName().endsWith("Exception"))
+            .toList());
+  }
+
+  @Test
+  void each_package_of_the_api_is_in_one_module_and_is_null_marked() throws Exception {
+    for (String name : packages) {
+      assertEquals(1, foldersOf(name).size(), name);
+      assertTrue(load(name + ".package-info").isAnnotationPresent(NullMarked.class), name);
+    }
+  }
+
+  private static Stream<String> leaks(Class<?> type) {
+    return signatures(type)
+        .flatMap(
+            signature ->
+                OWN_TYPE
+                    .matcher(signature)
+                    .results()
+                    .map(MatchResult::group)
+                    .distinct()
+                    .filter(it -> !names.contains(it) && !it.equals(type.getName()))
+                    .map(
+                        it ->
+                            "%s is not API, but %s shows it: %s"
+                                .formatted(it, type.getName(), signature)));
+  }
+
+  /** Inherited members need no check, because the supertypes must be API themselves. */
+  private static Stream<String> signatures(Class<?> type) {
+    return Stream.of(
+            Stream.of(type.toGenericString()),
+            Stream.concat(
+                    Stream.of(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces()))
+                .filter(Objects::nonNull)
+                .map(Type::getTypeName),
+            Stream.of(type.getDeclaredFields())
+                .filter(it -> isVisible(it.getModifiers()))
+                .map(Field::toGenericString),
+            Stream.of(type.getDeclaredConstructors())
+                .filter(it -> isVisible(it.getModifiers()))
+                .map(Constructor::toGenericString),
+            Stream.of(type.getDeclaredMethods())
+                .filter(it -> isVisible(it.getModifiers()))
+                .map(Method::toGenericString))
+        .flatMap(it -> it);
+  }
+
+  private static void addIfVisible(Class<?> type) {
+    if (isVisible(type.getModifiers())) {
+      api.add(type);
+      Stream.of(type.getDeclaredClasses()).forEach(ApiTest::addIfVisible);
+    }
+  }
+
+  private static boolean isVisible(int modifiers) {
+    return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
+  }
+
+  private static Class<?> load(String name) throws ClassNotFoundException {
+    return Class.forName(name, false, ApiTest.class.getClassLoader());
+  }
+
+  private static List<Path> foldersOf(String name) throws IOException {
+    return list(HOME).stream()
+        .map(module -> module.resolve("src/main/java/" + name.replace('.', '/')))
+        .filter(Files::isDirectory)
+        .toList();
+  }
+
+  private static List<Path> list(Path folder) throws IOException {
+    try (Stream<Path> entries = Files.list(folder)) {
+      return entries.toList();
+    }
+  }
+
+  static class Hidden extends Exception {}
+
+  /** Shows a hidden type in nine places. */
+  abstract static class Leaky<T extends Hidden> extends ArrayList<Hidden>
+      implements Supplier<Hidden> {
+    public Hidden[] field;
+    Hidden notVisible;
+
+    protected Leaky(Hidden parameter) {}
+
+    public abstract List<? extends Hidden> result();
+
+    public abstract void parameter(Hidden parameter);
+
+    public abstract <U extends Hidden> void bound();
+
+    protected abstract void failure() throws Hidden;
+  }
+}
