@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A toy kind of coordinator that the runtime has never heard of: it adds numbers. */
+/** A toy kind of coordinator that the runtime does not know: it adds numbers. */
 final class CounterKind
     implements CoordinatorKind<CounterKind.Add, CounterKind.Sum, CounterKind.Stored> {
   static final String TOPIC = "counters";

@@ -1,5 +1,5 @@
 /**
- * Statistics about the storage for the application. The module {@code management} exports them.
- * Start with {@code StorageMetrics}.
+ * Counts what the storage does. The interface that applications implement is in {@code storage},
+ * and the module {@code management} exports the counts. Start with {@code StorageCounters}.
  */
 package io.tidemark.journal.metrics;
