@@ -39,7 +39,9 @@ final class Histogram {
       String label,
       Supplier<@Nullable Latencies> times,
       long bound) {
-    FunctionCounter.builder("tidemark." + name + ".duration", times, it -> countOf(it.get(), bound))
+    // Micrometer holds its object only weakly, so the function must keep the supplier alive.
+    FunctionCounter.builder(
+            "tidemark." + name + ".duration", times, any -> countOf(times.get(), bound))
         .tags(tags.toArray(String[]::new))
         .tag("le", label)
         .description("Counts by duration in seconds, for histogram_quantile")
