@@ -638,7 +638,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Pjavadoc compile javadoc:aggregate-no-fork writes the API's pages to target/reports/apidocs. -->
+      <!-- mvn -Pjavadoc compile writes the API's pages to target/reports/apidocs. -->
       <id>javadoc</id>
       <build>
         <plugins>
@@ -646,6 +646,15 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.11.2</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>compile</phase>
+                <goals>
+                  <goal>aggregate-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
             <configuration>
               <subpackages>${api.packages}</subpackages>
               <excludePackageNames>io.tidemark.*.*</excludePackageNames>
