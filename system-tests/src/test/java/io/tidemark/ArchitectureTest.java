@@ -5,295 +5,48 @@ import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import java.lang.reflect.Executable;
-import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
+/** Maven keeps the modules apart. These are the rules inside them; see also {@link SourcesTest}. */
 class ArchitectureTest {
   private static final String ROOT = "io.tidemark.";
 
-  /** What each package may know besides itself and {@code common}. */
-  private static final Map<String, Set<String>> ARROWS =
-      Map.ofEntries(
-          Map.entry("record", Set.of()),
-          // How settings are read and checked.
-          Map.entry("settings", Set.of()),
-          Map.entry("log", Set.of("record")),
-          // The disk, from the files up to the plugins of Akka Persistence.
-          Map.entry("journal.files", Set.of()),
-          // Durations, as they are counted everywhere.
-          Map.entry("metrics", Set.of()),
-          Map.entry("journal.metrics", Set.of("metrics")),
-          Map.entry("journal.snapshot", Set.of("journal.files", "record")),
-          Map.entry("journal.segment", Set.of("journal.files", "record")),
-          Map.entry("journal.directory", Set.of("journal.segment", "journal.files", "record")),
-          Map.entry(
-              "journal.log",
-              Set.of(
-                  "journal.directory",
-                  "journal.segment",
-                  "journal.files",
-                  "journal.metrics",
-                  "log",
-                  "record")),
-          Map.entry(
-              "journal.commit",
-              Set.of("journal.log", "journal.segment", "journal.files", "journal.metrics")),
-          Map.entry(
-              "journal.check",
-              Set.of(
-                  "journal.commit",
-                  "journal.log",
-                  "journal.directory",
-                  "journal.segment",
-                  "journal.snapshot",
-                  "journal.files",
-                  "record")),
-          Map.entry(
-              "journal",
-              Set.of(
-                  "journal.check",
-                  "journal.commit",
-                  "journal.log",
-                  "journal.directory",
-                  "journal.segment",
-                  "journal.snapshot",
-                  "journal.files",
-                  "journal.metrics",
-                  "log",
-                  "record",
-                  "settings")),
-          // What lies in a storage directory, told without a node.
-          Map.entry(
-              "inspect",
-              Set.of(
-                  "journal.check",
-                  "journal.directory",
-                  "journal.segment",
-                  "journal.snapshot",
-                  "log",
-                  "record")),
-          Map.entry("common", Set.of()),
-          Map.entry("client.core", Set.of("group", "protocol", "record", "settings")),
-          Map.entry("protocol", Set.of("log", "record")),
-          // Settings, limits and quotas that all ports share.
-          Map.entry("security", Set.of("settings")),
-          // Where each request is authorized, counted and timed.
-          Map.entry("request", Set.of("security", "protocol", "metrics")),
-          Map.entry("wire", Set.of("request", "protocol", "log", "record")),
-          // On which thread the actors of the data path run, and timers for them.
-          Map.entry("dispatch", Set.of()),
-          // Connections of the data path, beside the actor system's transport.
-          Map.entry(
-              "channel",
-              Set.of("record", "dispatch", "wire", "protocol", "request", "security", "settings")),
-          Map.entry(
-              "replica",
-              Set.of("channel", "dispatch", "request", "wire", "protocol", "log", "record")),
-          Map.entry("quorum", Set.of("replica", "protocol", "log", "record")),
-          Map.entry("controller", Set.of("quorum", "replica", "wire", "protocol", "log", "record")),
-          Map.entry("coordinator", Set.of("protocol")),
-          Map.entry("transaction", Set.of("coordinator", "protocol", "record")),
-          Map.entry("group", Set.of("coordinator", "protocol", "record")),
-          Map.entry(
-              "broker",
-              Set.of(
-                  "log",
-                  "security",
-                  "controller",
-                  "coordinator",
-                  "transaction",
-                  "channel",
-                  "replica",
-                  "group",
-                  "request",
-                  "wire",
-                  "protocol",
-                  "record")),
-          // Keys and values of applications, as bytes.
-          Map.entry("serialization", Set.of()),
-          Map.entry(
-              "client",
-              Set.of(
-                  "security",
-                  "client.core",
-                  "group",
-                  "serialization",
-                  "channel",
-                  "dispatch",
-                  "wire",
-                  "protocol",
-                  "record",
-                  "settings")),
-          Map.entry(
-              "cluster",
-              Set.of(
-                  "security",
-                  "client",
-                  "broker",
-                  "channel",
-                  "group",
-                  "controller",
-                  "quorum",
-                  "replica",
-                  "request",
-                  "wire",
-                  "protocol",
-                  "journal",
-                  "journal.check",
-                  "journal.directory",
-                  "journal.log",
-                  "log",
-                  "record",
-                  "settings")),
-          // The log tools show what lies on the disk through "inspect"; "quorum repair" opens the
-          // log
-          // of a quorum's member as its node would.
-          Map.entry(
-              "cli",
-              Set.of(
-                  "log",
-                  "quorum",
-                  // The names of topics, in a node's copy of the metadata.
-                  "controller",
-                  "replica",
-                  "management",
-                  "management.status",
-                  "management.watch",
-                  "cli.bench",
-                  "cli.local",
-                  "cluster",
-                  "client",
-                  "serialization",
-                  "inspect",
-                  "wire",
-                  "protocol",
-                  "record")),
-          Map.entry(
-              "cli.bench",
-              Set.of(
-                  "cli.attack",
-                  "cli.accounts",
-                  "cli.local",
-                  "client",
-                  "serialization",
-                  "journal.metrics",
-                  "protocol",
-                  "record")),
-          Map.entry("cli.attack", Set.of("cli.local", "channel", "wire", "protocol", "record")),
-          // What a cluster's state means; how it is collected; how it is served.
-          Map.entry(
-              "management.status", Set.of("broker", "controller", "replica", "protocol", "log")),
-          Map.entry(
-              "management.watch",
-              Set.of(
-                  "client",
-                  "management.status",
-                  "cluster",
-                  "broker",
-                  "controller",
-                  "request",
-                  "wire",
-                  "protocol",
-                  "journal",
-                  "journal.directory",
-                  "journal.metrics",
-                  "metrics")),
-          Map.entry(
-              "management.http",
-              Set.of(
-                  "management.watch",
-                  "management.status",
-                  "cluster",
-                  "client",
-                  "broker",
-                  "controller",
-                  "request",
-                  "protocol",
-                  "record")),
-          Map.entry(
-              "management",
-              Set.of(
-                  "channel",
-                  "controller",
-                  "management.http",
-                  "management.watch",
-                  "management.status",
-                  "cluster",
-                  "client",
-                  "broker",
-                  "request",
-                  "record",
-                  "journal",
-                  "journal.directory",
-                  "journal.metrics",
-                  "metrics")),
-          // Sharded entities as an application has them.
-          Map.entry("cli.accounts", Set.of("cluster")),
-          Map.entry(
-              "cli.local", Set.of("channel", "cluster", "client", "wire", "protocol", "record")));
+  /** The server's packages. Each may use only those before it. */
+  private static final List<String> SERVER_LAYERS =
+      List.of(
+          "replication", "metadata", "replica", "quorum", "controller", "coordinator", "broker");
 
-  private static final Set<String> PURE =
-      Set.of(
-          "management.status",
-          "record",
-          "protocol",
-          "log",
-          "replica",
-          "quorum",
-          "controller",
-          "group",
-          "broker",
-          "common",
-          "coordinator",
-          "transaction",
-          "client.core");
+  /** The packages of cores in the other modules. */
+  private static final Set<String> OTHER_CORES =
+      Set.of("record", "log", "common", "protocol", "client.core", "management.status");
 
-  private static final Set<String> WITHOUT_AKKA = Set.of("record", "protocol", "quorum", "group");
-
-  /** The shells around the cores, and what else is no core; each with its reason. */
-  private static final Map<String, String> EXEMPT =
+  /** The classes through which records and logs meet the disk; each with its reason. */
+  private static final Map<String, String> DISK_ACCESS =
       Map.ofEntries(
           Map.entry("record.BufferInput", "a stream over memory, for the decompressors"),
           Map.entry("record.GrowingBytes", "a stream into memory, for the compressors"),
           Map.entry("record.Compression", "compressors are streams; these end in memory"),
           Map.entry("record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
           Map.entry("record.FileRegion", "the way from a file to a socket"),
-          Map.entry("log.BatchReader", "passes on the IOException of whoever reads the disk"),
+          Map.entry("log.BatchReader", "passes on the IOException of the disk's reader"),
           Map.entry("log.EntrySource", "the way to the disk, with its IOException"),
-          Map.entry("log.LastStates", "hands the actors' last states to the storage"),
-          Map.entry("log.JournalSpace", "deletes what the log's actor does not need"),
+          Map.entry("log.StoppedLogStates", "hands the actors' last states to the storage"),
+          Map.entry("log.JournalSpace", "deletes the events that the log's actor does not need"),
           Map.entry("log.LogSerializer", "Akka's serializer of log events"),
           Map.entry("log.LogErasure", "asks the journal's and the snapshot store's actors"),
           Map.entry("log.PartitionLog", "the actor that writes the log"),
-          Map.entry("log.SnapshotAgain", "asks the snapshot store's actor"),
-          Map.entry("replica.DeadlineTimer", "the actors' clock"),
-          Map.entry("replica.LocalReplicas", "the refs of the replicas that run here"),
-          Map.entry("replica.LogAccess", "reads beside the actor, off its thread"),
-          Map.entry("replica.PartitionReplica", "the replica's actor"),
-          Map.entry("replica.PeerLocator", "how the actor finds its peers"),
-          Map.entry("replica.Peers", "the refs of the actor's peers"),
-          Map.entry("replica.ReadAnswers", "reads for the actor, off its thread"),
-          Map.entry("replica.ReplicaOffsets", "a replica's offsets, for any thread"),
-          Map.entry("replica.TailCache", "one budget for all of a node's replicas"),
-          Map.entry("controller.ControllerReplica", "the controller's actor"),
-          Map.entry("controller.CommittedMetadata", "reads for the actor, off its thread"),
-          Map.entry("controller.QuorumTransport", "the refs of the other members"),
-          Map.entry("broker.BrokerNode", "the broker's actor"),
-          Map.entry("broker.CoordinatorsActor", "a coordinator's actor"),
-          Map.entry("broker.LocalBroker", "the entrance, for any thread"),
-          Map.entry("broker.LogShelf", "sets damaged logs aside, on the disk"),
-          Map.entry("broker.RemoteLeaders", "the refs of the leaders that coordinators send to"));
+          Map.entry("log.SnapshotRetry", "asks the snapshot store's actor"));
 
   private static JavaClasses classes;
 
@@ -305,115 +58,106 @@ class ArchitectureTest {
                 location ->
                     !location.contains("/test-classes/")
                         && !location.contains("-tests.jar")
-                        // Only on the class path of nodes; its own test looks at its core.
-                        && !location.matches(
-                            Pattern.compile(".*/entities/target/(classes/|tidemark-entities-).*"))
+                        && !location.contains("/benchmarks/target/")
                         // It has a test of its own, and Kafka's classes in its jar.
                         && !location.contains("kafka-protocol"))
             .importPackages("io.tidemark");
   }
 
   @Test
-  void packages_depend_only_on_lower_layers() {
-    Set<String> upward =
+  void only_the_servers_actor_packages_use_akka_clocks_threads_or_io() {
+    assertEquals(Set.of(), impurities(server().filter(it -> !isInActorPackage(it))));
+  }
+
+  @Test
+  void the_servers_cores_do_not_use_its_actors() {
+    assertEquals(
+        Set.of(), uses(server(), (from, to) -> !isInActorPackage(from) && isInActorPackage(to)));
+  }
+
+  @Test
+  void the_servers_packages_use_only_lower_layers() {
+    assertEquals(Set.of(), uses(server(), (from, to) -> layerOf(to) > layerOf(from)));
+  }
+
+  @Test
+  void every_package_of_the_server_is_in_a_layer() {
+    assertEquals(
+        Set.copyOf(SERVER_LAYERS),
+        server().map(it -> packageOf(it).split("\\.")[0]).collect(toSet()));
+  }
+
+  @Test
+  void the_coordinator_runtime_does_not_use_any_kind_of_coordinator() {
+    Set<String> runtime = Set.of("coordinator", "coordinator.actor");
+
+    assertEquals(
+        Set.of(),
+        uses(
+            server().filter(it -> runtime.contains(packageOf(it))),
+            (from, to) ->
+                packageOf(to).startsWith("coordinator.") && !runtime.contains(packageOf(to))));
+  }
+
+  @Test
+  void the_cores_of_the_other_modules_are_pure_except_where_they_meet_the_disk() {
+    Set<String> impure =
         classes.stream()
-            .flatMap(origin -> origin.getDirectDependenciesFromSelf().stream())
-            .filter(
-                dependency -> {
-                  String from = packageOf(dependency.getOriginClass());
-                  String to = packageOf(dependency.getTargetClass());
-                  return !to.isEmpty()
-                      && !to.equals(from)
-                      && !to.equals("common")
-                      && !ARROWS.get(from).contains(to);
-                })
-            .map(dependency -> dependency.getDescription())
-            .collect(toCollection(TreeSet::new));
-
-    assertEquals(Set.of(), upward);
-  }
-
-  @Test
-  void every_package_belongs_to_a_layer() {
-    Set<String> found = classes.stream().map(ArchitectureTest::packageOf).collect(toSet());
-
-    assertEquals(ARROWS.keySet(), found);
-  }
-
-  @Test
-  void records_messages_and_votes_do_not_depend_on_akka() {
-    Set<String> found =
-        classes.stream()
-            .filter(it -> WITHOUT_AKKA.contains(packageOf(it)))
-            .flatMap(Impurity.AKKA::in)
-            .collect(toCollection(TreeSet::new));
-
-    assertEquals(Set.of(), found);
-  }
-
-  @Test
-  void cores_are_functions_of_their_inputs() {
-    Set<String> found =
-        cores()
-            .filter(it -> !EXEMPT.containsKey(nameOf(it)))
-            .flatMap(ArchitectureTest::impuritiesOf)
-            .collect(toCollection(TreeSet::new));
-
-    assertEquals(Set.of(), found);
-  }
-
-  @Test
-  void cores_do_not_depend_on_their_actors() {
-    Set<String> actors =
-        EXEMPT.keySet().stream()
-            .filter(name -> EXEMPT.get(name).endsWith("'s actor"))
-            .collect(toSet());
-
-    Set<String> found =
-        cores()
-            .filter(it -> !EXEMPT.containsKey(nameOf(it)))
-            .flatMap(it -> it.getDirectDependenciesFromSelf().stream())
-            .filter(it -> actors.contains(nameOf(it.getTargetClass())))
-            .map(it -> it.getDescription())
-            .collect(toCollection(TreeSet::new));
-
-    assertEquals(Set.of(), found);
-  }
-
-  @Test
-  void exemptions_are_still_needed() {
-    Set<String> needed =
-        cores()
-            .filter(it -> impuritiesOf(it).findAny().isPresent())
+            .filter(it -> OTHER_CORES.contains(packageOf(it)))
+            .filter(it -> !impurities(Stream.of(it)).isEmpty())
             .map(ArchitectureTest::nameOf)
-            .collect(toSet());
-    Set<String> stale = new TreeSet<>(EXEMPT.keySet());
-    stale.removeAll(needed);
+            .collect(toCollection(TreeSet::new));
 
-    assertEquals(Set.of(), stale);
+    assertEquals(new TreeSet<>(DISK_ACCESS.keySet()), impure);
   }
 
   @Test
-  void the_check_detects_use_of_clocks_threads_and_randomness() {
-    JavaClass shell = classes.get(ROOT + "controller.ControllerReplica");
-
-    assertTrue(Impurity.AKKA.in(shell).findAny().isPresent());
-    assertTrue(Impurity.CLOCK.in(shell).findAny().isPresent());
-    assertTrue(Impurity.CHANCE.in(shell).findAny().isPresent());
-    assertTrue(Impurity.THREADS.in(classes.get(ROOT + "replica.LogAccess")).findAny().isPresent());
-    assertTrue(
-        Impurity.FILES.in(classes.get(ROOT + "journal.segment.Segment")).findAny().isPresent());
+  void records_do_not_use_akka() {
+    assertEquals(
+        List.of(),
+        classes.stream()
+            .filter(it -> packageOf(it).equals("record"))
+            .flatMap(Impurity.AKKA::in)
+            .toList());
   }
 
-  private static Stream<JavaClass> cores() {
-    return classes.stream().filter(it -> PURE.contains(packageOf(it)));
+  @Test
+  void each_kind_of_impurity_is_detected() {
+    for (Impurity impurity : Impurity.values()) {
+      assertTrue(classes.stream().flatMap(impurity::in).findAny().isPresent(), impurity::name);
+    }
   }
 
-  private static Stream<String> impuritiesOf(JavaClass origin) {
-    return Stream.of(Impurity.values()).flatMap(impurity -> impurity.in(origin));
+  private static Stream<JavaClass> server() {
+    return classes.stream()
+        .filter(it -> it.getSource().orElseThrow().getUri().toString().contains("replication-actors"));
   }
 
-  /** Below the root, empty for what is not ours. */
+  private static boolean isInActorPackage(JavaClass type) {
+    return packageOf(type).endsWith(".actor");
+  }
+
+  /** -1 outside of the server. */
+  private static int layerOf(JavaClass type) {
+    return SERVER_LAYERS.indexOf(packageOf(type).split("\\.")[0]);
+  }
+
+  private static Set<String> uses(
+      Stream<JavaClass> origins, BiPredicate<JavaClass, JavaClass> condition) {
+    return origins
+        .flatMap(origin -> origin.getDirectDependenciesFromSelf().stream())
+        .filter(it -> condition.test(it.getOriginClass(), it.getTargetClass()))
+        .map(Dependency::getDescription)
+        .collect(toCollection(TreeSet::new));
+  }
+
+  private static Set<String> impurities(Stream<JavaClass> origins) {
+    return origins
+        .flatMap(origin -> Stream.of(Impurity.values()).flatMap(impurity -> impurity.in(origin)))
+        .collect(toCollection(TreeSet::new));
+  }
+
+  /** Below the root; empty for the classes of libraries. */
   private static String packageOf(JavaClass type) {
     String name = type.getBaseComponentType().getPackageName();
     return name.startsWith(ROOT) ? name.substring(ROOT.length()) : "";
@@ -421,32 +165,6 @@ class ArchitectureTest {
 
   /** Below the root, of the outermost class. */
   private static String nameOf(JavaClass type) {
-    String name = type.getBaseComponentType().getName();
-    String outermost = name.indexOf('$') < 0 ? name : name.substring(0, name.indexOf('$'));
-    return outermost.startsWith(ROOT) ? outermost.substring(ROOT.length()) : "";
-  }
-
-  @Test
-  void the_public_api_shows_no_types_of_the_protocol() {
-    Set<String> api =
-        Set.of(ROOT + "client", ROOT + "cluster", ROOT + "common", ROOT + "serialization");
-    List<String> shown =
-        classes.stream()
-            .filter(it -> api.contains(it.getPackageName()))
-            .map(it -> it.reflect())
-            .filter(it -> Modifier.isPublic(it.getModifiers() & it.getNestHost().getModifiers()))
-            .flatMap(
-                it ->
-                    Stream.<Executable>concat(
-                        Stream.of(it.getMethods()), Stream.of(it.getConstructors())))
-            .map(Executable::toGenericString)
-            .toList();
-
-    assertTrue(shown.stream().anyMatch(it -> it.contains("Producer.send(")));
-    assertEquals(
-        List.of(),
-        shown.stream()
-            .filter(it -> it.contains(ROOT + "wire.") || it.contains(ROOT + "protocol."))
-            .toList());
+    return type.getName().split("\\$")[0].substring(ROOT.length());
   }
 }
