@@ -1,0 +1,149 @@
+package io.tidemark;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toCollection;
+import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Rules for the main sources of the published modules. It reads sources, because class files do not
+ * show the use of a constant, or an import for Javadoc.
+ */
+class SourcesTest {
+  private static final Pattern PACKAGE = Pattern.compile("^package ([\\w.]+);", Pattern.MULTILINE);
+  private static final Pattern QUALIFIED =
+      Pattern.compile("io\\.tidemark(\\.[a-z]\\w*)+\\.[A-Z]\\w*");
+  private static final Pattern SIMPLE = Pattern.compile("(?<![\\w.])[A-Z]\\w*");
+  private static final Pattern NESTED_OR_IMPORTED =
+      Pattern.compile("\\b(?:class|interface|enum|record) (\\w+)|import [\\w. ]+\\.(\\w+);");
+  private static final Pattern NOT_CODE =
+      Pattern.compile(
+          "(?s)/\\*.*?\\*/|//[^\\n]*|\"\"\".*?\"\"\"|\"(?:\\\\.|[^\"\\\\])*+\"|'\\\\?.'"
+              // A sealed type and its subtypes must name each other.
+              + "|\\bpermits [^{]*");
+
+  /** A source file; {@code code} is its text without comments and literals. */
+  private record Source(String module, String pkg, String name, String code) {
+    static Source read(Path module, Path file) throws IOException {
+      String text = Files.readString(file);
+      String pkg = PACKAGE.matcher(text).results().findFirst().orElseThrow().group(1);
+      return new Source(
+          module.getFileName().toString(),
+          pkg,
+          pkg + "." + file.getFileName().toString().replace(".java", ""),
+          NOT_CODE.matcher(text).replaceAll(" "));
+    }
+
+    /** Qualified names. Those of its own package need not exist. */
+    Set<String> uses() {
+      Set<String> shadowed =
+          NESTED_OR_IMPORTED
+              .matcher(code)
+              .results()
+              .map(it -> it.group(1) != null ? it.group(1) : it.group(2))
+              .collect(toSet());
+      return Stream.concat(
+              QUALIFIED.matcher(code).results().map(it -> it.group()),
+              SIMPLE
+                  .matcher(code)
+                  .results()
+                  .filter(it -> !shadowed.contains(it.group()))
+                  .map(it -> pkg + "." + it.group()))
+          .collect(toSet());
+    }
+  }
+
+  private static final List<Source> SOURCES = new ArrayList<>();
+
+  @BeforeAll
+  static void readSources() throws IOException {
+    try (Stream<Path> modules = Files.list(Path.of(".."))) {
+      for (Path module : modules.filter(it -> !it.endsWith("benchmarks")).toList()) {
+        if (Files.isDirectory(module.resolve("src/main/java"))) {
+          try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
+            for (Path file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
+              SOURCES.add(Source.read(module, file));
+            }
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void packages_have_no_cycle() {
+    Map<String, Set<String>> uses = new HashMap<>();
+    for (Source source : SOURCES) {
+      source.uses().stream()
+          .map(name -> name.substring(0, name.lastIndexOf('.')))
+          .filter(pkg -> !pkg.equals(source.pkg()))
+          .forEach(uses.computeIfAbsent(source.pkg(), pkg -> new HashSet<>())::add);
+    }
+
+    assertEquals(Set.of(), onCycles(uses));
+  }
+
+  @Test
+  void files_have_no_cycle() {
+    Map<String, Set<String>> uses = new HashMap<>();
+    SOURCES.forEach(source -> uses.put(source.name(), source.uses()));
+
+    assertEquals(Set.of(), onCycles(uses));
+  }
+
+  @Test
+  void a_cycle_of_three_is_detected() {
+    Map<String, Set<String>> uses =
+        Map.of("a", Set.of("b"), "b", Set.of("c"), "c", Set.of("a", "d"), "e", Set.of("a"));
+
+    assertEquals(Set.of("a", "b", "c"), onCycles(uses));
+  }
+
+  @Test
+  void each_package_is_in_one_module_and_has_a_description() {
+    Set<String> names = SOURCES.stream().map(Source::name).collect(toSet());
+    Map<String, Set<String>> modules =
+        SOURCES.stream().collect(groupingBy(Source::pkg, mapping(Source::module, toSet())));
+
+    modules
+        .entrySet()
+        .removeIf(it -> it.getValue().size() == 1 && names.contains(it.getKey() + ".package-info"));
+
+    assertEquals(Map.of(), modules);
+  }
+
+  private static Set<String> onCycles(Map<String, Set<String>> uses) {
+    return uses.keySet().stream()
+        .filter(name -> reachedFrom(name, uses).contains(name))
+        .collect(toCollection(TreeSet::new));
+  }
+
+  private static Set<String> reachedFrom(String start, Map<String, Set<String>> uses) {
+    Set<String> reached = new HashSet<>();
+    Deque<String> next = new ArrayDeque<>(List.of(start));
+    while (!next.isEmpty()) {
+      uses.get(next.pop()).stream()
+          .filter(name -> uses.containsKey(name) && reached.add(name))
+          .forEach(next::push);
+    }
+    return reached;
+  }
+}
