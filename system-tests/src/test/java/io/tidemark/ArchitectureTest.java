@@ -130,7 +130,8 @@ class ArchitectureTest {
 
   private static Stream<JavaClass> server() {
     return classes.stream()
-        .filter(it -> it.getSource().orElseThrow().getUri().toString().contains("replication-actors"));
+        .filter(
+            it -> it.getSource().orElseThrow().getUri().toString().contains("replication-actors"));
   }
 
   private static boolean isInActorPackage(JavaClass type) {

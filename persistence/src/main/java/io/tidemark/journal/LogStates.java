@@ -38,7 +38,7 @@ final class LogStates {
     if (logs.log(persistenceId).hasFailed()) {
       return snapshot;
     }
-    long deleted = logs.log(persistenceId).checkpoints().findDeleted();
+    long deleted = logs.log(persistenceId).findDeleted();
     if (deleted > snapshot.sequenceNr()) {
       throw new MissingSnapshotException(
           persistenceId,

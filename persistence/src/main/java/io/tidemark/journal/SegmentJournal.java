@@ -203,11 +203,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
       String persistenceId, long from, long to, long max, Consumer<PersistentRepr> replay)
       throws IOException {
     SegmentLog log = storage.logs().log(persistenceId);
-    if (from > 1 && from <= log.checkpoints().deleted()) {
+    if (from > 1 && from <= log.deleted()) {
       throw new MissingSnapshotException(
-          persistenceId,
-          log.checkpoints().deleted(),
-          "the snapshot that covers them is missing or damaged");
+          persistenceId, log.deleted(), "the snapshot that covers them is missing or damaged");
     }
     long[] left = {max};
     log.read(

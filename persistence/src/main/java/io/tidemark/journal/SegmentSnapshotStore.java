@@ -117,8 +117,7 @@ public final class SegmentSnapshotStore extends SnapshotStore {
           persistenceId,
           files.file(persistenceId, key));
     }
-    long deleted =
-        candidates.isEmpty() ? 0 : storage.logs().log(persistenceId).checkpoints().findDeleted();
+    long deleted = candidates.isEmpty() ? 0 : storage.logs().log(persistenceId).findDeleted();
     if (deleted > 0) {
       throw new MissingSnapshotException(
           persistenceId,
@@ -160,7 +159,7 @@ public final class SegmentSnapshotStore extends SnapshotStore {
           String id = metadata.persistenceId();
           SnapshotFiles.Key key =
               new SnapshotFiles.Key(metadata.sequenceNr(), metadata.timestamp());
-          files.save(id, key, content, () -> storage.logs().log(id).checkpoints().checkpoint());
+          files.save(id, key, content, () -> storage.logs().log(id).checkpoint());
           dropOld(id);
           return null;
         });

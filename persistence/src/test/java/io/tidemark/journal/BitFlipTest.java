@@ -122,7 +122,7 @@ class BitFlipTest {
           "a",
           new SnapshotFiles.Key(sequenceNr, sequenceNr),
           new SnapshotFiles.Content(1, "m", ("state " + sequenceNr).getBytes()),
-          () -> logs.log("a").checkpoints().checkpoint());
+          () -> logs.log("a").checkpoint());
     }
     commit(commit, 20, "a", "b");
     commit(commit, 20, "a", "b");

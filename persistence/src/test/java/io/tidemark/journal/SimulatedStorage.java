@@ -220,7 +220,7 @@ final class SimulatedStorage {
         case 16, 17 -> flush();
         case 0 -> background.runAll();
         case 1 -> delete(any);
-        case 2 -> logs.log(any.id).checkpoints().checkpoint();
+        case 2 -> logs.log(any.id).checkpoint();
         case 3 -> saveSnapshot(any);
         case 4 -> dropSnapshot(any);
         case 5 -> force(any);
@@ -278,7 +278,7 @@ final class SimulatedStorage {
     String state = "state " + key.sequenceNr();
     SnapshotFiles.Content content =
         new SnapshotFiles.Content(1, "m", state.getBytes(StandardCharsets.UTF_8));
-    snapshots.save(log.id, key, content, () -> logs.log(log.id).checkpoints().checkpoint());
+    snapshots.save(log.id, key, content, () -> logs.log(log.id).checkpoint());
     log.snapshots.put(key, state);
     log.promised = Math.max(log.promised, key.sequenceNr());
   }

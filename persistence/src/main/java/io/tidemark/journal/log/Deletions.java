@@ -46,7 +46,7 @@ public final class Deletions {
 
   private void deleteTo(SegmentLog log, long toSequenceNr, CompletableFuture<Void> done)
       throws IOException {
-    log.checkpoints().deleteTo(toSequenceNr);
+    log.deleteTo(toSequenceNr);
     removeNext(log, done);
   }
 
@@ -85,7 +85,7 @@ public final class Deletions {
     long began = System.nanoTime();
     if (began - restUntilNanos < 0) {
       run(restUntilNanos - began, done, () -> removeNext(log, done));
-    } else if (log.checkpoints().removeDeleted()) {
+    } else if (log.removeDeleted()) {
       long ended = System.nanoTime();
       restUntilNanos = ended + REST * (ended - began);
       removeNext(log, done);

@@ -2,6 +2,7 @@ package io.tidemark.journal.log;
 
 import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.segment.AtomicEntries;
+import io.tidemark.journal.segment.IndexFile;
 import io.tidemark.journal.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,7 +47,7 @@ public final class SegmentLog {
     this.folder = folder;
     this.files = new LogFiles(persistenceId, folder, context);
     this.failure = new LogFailure(persistenceId, folder);
-    this.checkpoints = new Checkpoints(this, context.files(), forcing);
+    this.checkpoints = new Checkpoints(persistenceId, folder, context.files());
   }
 
   /**
@@ -87,7 +88,7 @@ public final class SegmentLog {
     if (files.segments() == null || failure.needsRepair()) {
       files.open(end, checkpoints::opened);
       for (boolean removed = true; removed; ) {
-        removed = checkpoints.removeDeleted();
+        removed = removeDeleted();
       }
     }
   }
@@ -261,9 +262,61 @@ public final class SegmentLog {
     return end.acknowledged();
   }
 
-  /** The log's checkpoints, which also delete entries. */
-  public Checkpoints checkpoints() {
-    return checkpoints;
+  /** The highest deleted sequence number; 0 when there is none or the log is not open. */
+  public long deleted() {
+    return checkpoints.deleted();
+  }
+
+  /** Like {@link #deleted}, but opens the log if necessary. */
+  public long findDeleted() throws IOException {
+    open();
+    return deleted();
+  }
+
+  /**
+   * Flushes the log and records its end, so that the next start need not read the entries before
+   * it.
+   */
+  public void checkpoint() throws IOException {
+    deleteTo(0);
+  }
+
+  /**
+   * Deletes entries up to the sequence number permanently, together with a checkpoint. {@link
+   * #removeDeleted} frees their disk space, even after a restart.
+   */
+  void deleteTo(long sequenceNr) throws IOException {
+    synchronized (forcing) {
+      open();
+      Segment last;
+      LogMarks reached;
+      synchronized (this) {
+        long highest = end.highest();
+        last = files.segments().last();
+        reached = LogMarks.of(Math.max(deleted(), Math.min(sequenceNr, highest)), highest, last);
+      }
+      force();
+      checkpoints.store(reached);
+      if (last != null) {
+        IndexFile.write(last);
+      }
+    }
+  }
+
+  /**
+   * Removes the oldest segment if all of its entries are deleted. The log accepts writes meanwhile,
+   * because a file system can take long to remove a large file.
+   *
+   * @return whether a segment was removed
+   */
+  boolean removeDeleted() throws IOException {
+    synchronized (forcing) {
+      return checkpoints.remove(this::takeDeletedSegment);
+    }
+  }
+
+  private synchronized Segment takeDeletedSegment() {
+    return files.segments().takeDeleted(deleted(), end.highest());
   }
 
   /** Guarded by this log. */
@@ -305,7 +358,7 @@ public final class SegmentLog {
       if (failure.isPresent()) {
         settle();
       } else {
-        checkpoints.checkpoint();
+        checkpoint();
       }
       return true;
     } catch (IOException e) {

@@ -157,7 +157,7 @@ class DeletionTest {
         CompletableFuture.runAsync(
             () -> {
               try {
-                fixture.log("a").checkpoints().deleteTo(EVENTS / 2);
+                fixture.log("a").deleteTo(EVENTS / 2);
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }

@@ -72,9 +72,9 @@ public final class LogFixture {
 
   /** Deletes entries, and gives their space back at once. */
   public static void delete(SegmentLog log, long toSequenceNr) throws IOException {
-    log.checkpoints().deleteTo(toSequenceNr);
+    log.deleteTo(toSequenceNr);
     for (boolean removed = true; removed; ) {
-      removed = log.checkpoints().removeDeleted();
+      removed = log.removeDeleted();
     }
   }
 

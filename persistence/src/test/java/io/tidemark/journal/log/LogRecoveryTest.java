@@ -176,7 +176,7 @@ class LogRecoveryTest {
   void recovery_scans_only_entries_after_the_last_checkpoint() throws IOException {
     fixture.commit("a", 1, "one");
     fixture.commit("a", 2, "two");
-    fixture.log("a").checkpoints().checkpoint();
+    fixture.log("a").checkpoint();
     fixture.commit("a", 3, "three");
     Path segment = onlySegment();
     List<Integer> positions = LogFixture.entryPositions(segment);
@@ -193,7 +193,7 @@ class LogRecoveryTest {
     for (int i = 1; i <= 40; i++) {
       fixture.commit("a", i, BIG);
     }
-    fixture.log("a").checkpoints().checkpoint();
+    fixture.log("a").checkpoint();
     List<Path> segments = fixture.segments("a");
     LogFixture.damage(SegmentFiles.indexOf(segments.get(segments.size() - 1)), 40);
 
@@ -263,7 +263,7 @@ class LogRecoveryTest {
     LogFixture.damage(second, LogFixture.entryPositions(second).get(0) + 60);
     fixture.restart();
     assertEquals(1, fixture.log("a").recover());
-    fixture.log("a").checkpoints().checkpoint();
+    fixture.log("a").checkpoint();
     assertEquals(2, fixture.segments("a").size());
     Files.delete(second);
 
