@@ -1,0 +1,39 @@
+package io.tidemark.kafka;
+
+import static io.tidemark.kafka.ThreeBrokers.name;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Transactions, for which Tidemark gives the same answers as Apache Kafka. */
+@Timeout(120)
+class TransactionsAsInKafkaTest {
+  @RegisterExtension static final ThreeBrokers BROKERS = new ThreeBrokers();
+
+  @Test
+  void a_transaction_commits_offsets_after_the_coordinator_of_the_group_has_moved()
+      throws Exception {
+    TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 2), 0);
+    String output = BROKERS.topic(1);
+    String group = name();
+    try (var consumer = BROKERS.consumer(group, "classic");
+        var producer = BROKERS.transactional(name())) {
+      consumer.assign(List.of(input));
+      producer.beginTransaction();
+      ThreeBrokers.take(consumer, 2).forEach(it -> producer.send(new ProducerRecord<>(output, it)));
+      producer.sendOffsetsToTransaction(
+          Map.of(input, new OffsetAndMetadata(2)), consumer.groupMetadata());
+      BROKERS.moveCoordinator(group, BROKERS.coordinator(group).id() % 3 + 1);
+      producer.commitTransaction();
+    }
+    assertEquals(List.of("0", "1"), BROKERS.committedValues(output));
+    ThreeBrokers.until(() -> BROKERS.committed(group, input) == 2);
+  }
+}
