@@ -36,7 +36,7 @@ class ArchitectureTest {
       Map.ofEntries(
           Map.entry("record.BufferInput", "a stream over memory, for the decompressors"),
           Map.entry("record.GrowingBytes", "a stream into memory, for the compressors"),
-          Map.entry("record.Compression", "compressors are streams; these end in memory"),
+          Map.entry("record.CompressionCodec", "compressors are streams; these end in memory"),
           Map.entry("record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
           Map.entry("record.FileRegion", "the way from a file to a socket"),
           Map.entry("log.BatchReader", "passes on the IOException of the disk's reader"),

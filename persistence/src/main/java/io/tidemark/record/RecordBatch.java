@@ -167,7 +167,7 @@ public final class RecordBatch {
    * @throws CorruptRecordException if the codec is unknown
    */
   public Compression compression() {
-    return Codec.compressionOf(attributes());
+    return CompressionCodec.compressionOf(attributes());
   }
 
   public boolean isControl() {
@@ -268,7 +268,7 @@ public final class RecordBatch {
     // Compaction can leave a batch without records and without a compressed frame.
     if (payload.hasRemaining() || recordCount() > 0) {
       try {
-        payload = Codec.of(compression()).decompress(payload, maxDecompressedBytes);
+        payload = CompressionCodec.of(compression()).decompress(payload, maxDecompressedBytes);
       } catch (CorruptRecordException e) {
         throw corrupt(e.getMessage(), e);
       }

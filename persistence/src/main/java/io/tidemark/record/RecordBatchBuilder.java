@@ -176,7 +176,7 @@ public final class RecordBatchBuilder {
       packed = new GrowingBytes(records.size() / 2, RecordBatch.HEADER_BYTES);
     }
     packed.clear();
-    Codec.of(compression).compress(records, packed);
+    CompressionCodec.of(compression).compress(records, packed);
     return packed;
   }
 

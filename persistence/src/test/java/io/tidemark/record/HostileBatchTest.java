@@ -38,7 +38,7 @@ class HostileBatchTest {
     GrowingBytes zeros = new GrowingBytes(80 << 20);
     zeros.advance(80 << 20);
     GrowingBytes bomb = new GrowingBytes(0);
-    Codec.of(compression).compress(zeros, bomb);
+    CompressionCodec.of(compression).compress(zeros, bomb);
     byte[] payload = Arrays.copyOf(bomb.array(), bomb.size());
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(compression, 1, payload), 0);

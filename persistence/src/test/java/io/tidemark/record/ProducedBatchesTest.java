@@ -79,7 +79,7 @@ class ProducedBatchesTest {
     GrowingBytes records = new GrowingBytes(0);
     records.write(new byte[] {12, 0, 0, 0, 1, 3, 0}, 0, 7);
     GrowingBytes packed = new GrowingBytes(0);
-    Codec.of(compression).compress(records, packed);
+    CompressionCodec.of(compression).compress(records, packed);
     byte[] payload = Arrays.copyOf(packed.array(), packed.size());
 
     assertRefused("value has length -2", Batches.withPayload(compression, 1, payload));

@@ -16,7 +16,7 @@ import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /** Compresses and decompresses the records of a batch, with the same framing as Kafka. */
-enum Codec {
+enum CompressionCodec {
   NONE {
     @Override
     void compress(GrowingBytes source, GrowingBytes target) {
@@ -123,7 +123,7 @@ enum Codec {
   private static final int FIRST_GUESS_RATIO = 4;
   private static final int LEAST_GUESS_BYTES = 512;
 
-  static Codec of(Compression compression) {
+  static CompressionCodec of(Compression compression) {
     return switch (compression) {
       case NONE -> NONE;
       case GZIP -> GZIP;
