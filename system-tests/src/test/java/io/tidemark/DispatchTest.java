@@ -1,5 +1,6 @@
 package io.tidemark;
 
+import io.tidemark.protocol.ForwardedRequest;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
@@ -68,7 +69,7 @@ class DispatchTest {
           new Exemption(
               "LeaderRole ReplicaRequest",
               "refused with INVALID_REQUEST",
-              "CoordinatorRequest DeleteRecordsRequest DescribeProducersRequest"
+              "DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
                   + " ListOffsetsRequest ProduceRequest WriteMarkerRequest"),
           new Exemption(
               "LogAccess LogEvent",
@@ -181,8 +182,9 @@ class DispatchTest {
         : Stream.empty();
   }
 
+  /** All forwarded requests are one kind: the coordinators' runtime refuses an unknown one. */
   private static Stream<Class<?>> kindsOf(Class<?> type) {
-    return type.isSealed()
+    return type.isSealed() && type != ForwardedRequest.class
         ? Stream.of(type.getPermittedSubclasses()).flatMap(DispatchTest::kindsOf)
         : Stream.of(type);
   }

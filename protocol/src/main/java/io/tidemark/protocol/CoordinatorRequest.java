@@ -5,7 +5,7 @@ import io.tidemark.protocol.FetchResponse.CurrentLeader;
 
 /** Carries a request to the transaction coordinator, through the leader of its partition. */
 public record CoordinatorRequest(PartitionId partition, TransactionRequest body)
-    implements ReplicaRequest<TransactionResponse> {
+    implements ForwardedRequest<TransactionResponse> {
   @Override
   public int leaderEpoch() {
     return -1;

@@ -17,7 +17,7 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
         ListOffsetsRequest,
         DeleteRecordsRequest,
         FetchSnapshotRequest,
-        CoordinatorRequest,
+        ForwardedRequest,
         WriteMarkerRequest,
         DescribeProducersRequest {
 

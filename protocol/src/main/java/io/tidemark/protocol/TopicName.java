@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** The rules for topic names, which are the same as Kafka's. */
@@ -12,11 +13,14 @@ public final class TopicName {
   /** The internal topic of transactions. */
   public static final String TRANSACTIONS = "__transaction_state";
 
+  /** The topics of all kinds of coordinators. A broker creates each one when a client asks for it. */
+  public static final Set<String> INTERNAL = Set.of(GROUPS, TRANSACTIONS);
+
   private TopicName() {}
 
   /** Returns whether only coordinators write to the topic. */
   public static boolean isInternal(String name) {
-    return GROUPS.equals(name) || TRANSACTIONS.equals(name);
+    return name != null && INTERNAL.contains(name);
   }
 
   /**

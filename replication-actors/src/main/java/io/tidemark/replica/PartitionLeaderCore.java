@@ -4,7 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
-import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.ForwardedRequest;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.DescribeProducersRequest;
@@ -112,7 +112,7 @@ final class PartitionLeaderCore implements Role.Active {
         transactions.writeMarker(ask, marker, step);
         leader.answerDelayed(step);
       }
-    } else if (request instanceof WriteMarkerRequest || request instanceof CoordinatorRequest) {
+    } else if (request instanceof WriteMarkerRequest || request instanceof ForwardedRequest) {
       step.add(new ReplicaEffect.Forward(ask.token(), request));
     } else if (request instanceof DescribeProducersRequest) {
       step.answer(ask.token(), DescribeProducersResponse.of(writer.log().producers()));
