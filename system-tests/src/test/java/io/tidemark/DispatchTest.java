@@ -76,7 +76,6 @@ class DispatchTest {
               "no others change what the cache holds",
               "HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
-          new Exemption("PartitionFeed Start", "it begins as the settings say", "Uncommitted"),
           new Exemption(
               "PartitionLeaderCore ReplicaRequest",
               "refused: partitions have no snapshots",
@@ -104,6 +103,10 @@ class DispatchTest {
                   + " LeaderKnown LostLeadership Replicate SnapshotLoaded TakeSnapshot"
                   + " VotersAppended"),
           new Exemption(
+              "ReaderActor Command",
+              "they are no calls; each has its own handler",
+              "Answered Close Described Located Tick"),
+          new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
               "Accepted DescribeProducersResponse Described Failed FetchSnapshotResponse"
@@ -122,11 +125,9 @@ class DispatchTest {
               "refused: the others change nothing",
               "DescribeTransaction ListTransactions"),
           new Exemption(
-              "Transactor Result", "the last kind is cast, which fails for others", "Unknown"),
-          new Exemption(
               "Transactor TransactionEffect",
-              "it gets only results",
-              "AskCoordinator AskGroup AskTopic ForgetReplica Unknown"));
+              "refused: it gets only results",
+              "AskCoordinator AskGroup AskTopic ForgetReplica"));
 
   private final JavaClasses classes =
       new ClassFileImporter()

@@ -194,8 +194,10 @@ final class PartitionFeed {
       offset = reader.earliest();
     } else if (start instanceof Start.Latest) {
       offset = reader.latest();
-    } else {
+    } else if (start instanceof Start.Uncommitted) {
       offset = byPolicy(reader, new NoOffsetForPartitionException(partition));
+    } else {
+      throw new IllegalArgumentException("unknown start " + start);
     }
     return offset.thenApply(found -> new Place(found, -1));
   }

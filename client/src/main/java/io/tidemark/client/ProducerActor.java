@@ -199,10 +199,12 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       }
     } else if (item instanceof SendQueue.Begin begin) {
       core.begin(begin.producer);
-    } else {
+    } else if (item instanceof SendQueue.Flush flush) {
       long token = nextFlush++;
-      flushes.put(token, ((SendQueue.Flush) item).done);
+      flushes.put(token, flush.done);
       performAll(core.flush(token, takenAt));
+    } else {
+      throw new IllegalArgumentException("unknown item " + item);
     }
   }
 

@@ -76,6 +76,8 @@ public final class ProducerBehavior {
                               : new Failed(record, failure)));
     } else if (command instanceof Flush<K, V> flush) {
       producer.flush().thenAccept(flush.replyTo()::tell);
+    } else {
+      throw new IllegalArgumentException("unknown command " + command);
     }
   }
 }

@@ -195,11 +195,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
     } else if (call instanceof Find find) {
       return core.find(find.position(), find.timestamp(), now());
+    } else if (call instanceof DeleteBefore delete) {
+      return recreated
+          ? List.of(new ReaderEffect.OutOfRange(delete.offset()))
+          : core.deleteBefore(delete.offset(), now());
     }
-    long offset = ((DeleteBefore) call).offset();
-    return recreated
-        ? List.of(new ReaderEffect.OutOfRange(offset))
-        : core.deleteBefore(offset, now());
+    throw new IllegalArgumentException("unknown call " + call);
   }
 
   private Behavior<Command> onAnswered(Answered answered) {
@@ -297,9 +298,13 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
           .complete(new Served(deliver.response(), deliver.broker(), requireNonNull(topicId)));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
       Call call = calls.remove().call();
-      CompletableFuture<Long> result =
-          call instanceof Find find ? find.result() : ((DeleteBefore) call).result();
-      result.complete(deliver.offset());
+      if (call instanceof Find find) {
+        find.result().complete(deliver.offset());
+      } else if (call instanceof DeleteBefore delete) {
+        delete.result().complete(deliver.offset());
+      } else {
+        throw new IllegalStateException("an offset does not answer " + call);
+      }
     } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
       fail(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
     } else if (effect instanceof ReaderEffect.Truncated truncated) {

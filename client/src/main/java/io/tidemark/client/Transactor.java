@@ -93,10 +93,12 @@ final class Transactor {
   private TransactionResult resultOf(TransactionEffect effect) {
     if (effect instanceof TransactionEffect.Committed) {
       return new TransactionResult.Committed();
+    } else if (effect instanceof TransactionEffect.Aborted) {
+      return new TransactionResult.Aborted(failureOf(effect));
+    } else if (effect instanceof TransactionEffect.Unknown) {
+      return new TransactionResult.Unknown(failureOf(effect));
     }
-    return effect instanceof TransactionEffect.Aborted
-        ? new TransactionResult.Aborted(failureOf(effect))
-        : new TransactionResult.Unknown(failureOf(effect));
+    throw new IllegalArgumentException("unexpected result of a commit: " + effect);
   }
 
   private TransactionException failureOf(TransactionEffect effect) {

@@ -67,10 +67,11 @@ final class VoterChanges {
       }
       next.add(add.voter());
       refusal = checkNewcomer(add.voter(), step.now());
+    } else if (change instanceof VoterChange.Remove remove) {
+      next.removeIf(voter -> voter.id() == remove.id());
+      refusal = checkRemoval(remove.id(), next);
     } else {
-      int id = ((VoterChange.Remove) change).id();
-      next.removeIf(voter -> voter.id() == id);
-      refusal = checkRemoval(id, next);
+      throw new IllegalArgumentException("unknown change of the voters: " + change);
     }
     if (refusal == Refusal.NONE) {
       refusal = checkMajority(next, step.now());

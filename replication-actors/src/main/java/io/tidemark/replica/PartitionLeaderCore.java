@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
@@ -175,6 +176,9 @@ final class PartitionLeaderCore implements Role.Active {
     } else if (response instanceof TransactionResponse verification) {
       transactions.answered(requestId, verification, step);
       leader.answerDelayed(step);
+    } else if (!(response instanceof FetchResponse)) {
+      // A FetchResponse is a late answer to this replica's time as a follower.
+      throw new IllegalArgumentException("unexpected answer " + response);
     }
   }
 
