@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,18 +25,16 @@ class DocNamesTest {
           "(?:`|<br/>)([A-Z]\\w*[a-z]\\w*)(?:\\.(\\w+))?(?:[^`\n]*`|$)", Pattern.MULTILINE);
 
   @ParameterizedTest
-  @CsvSource({"guarantees.md, 60", "architecture.md, 50", "simulator.md, 20"})
+  @CsvSource({"guarantees.md, 60", "architecture.md, 50", "simulator.md, 20", "robustness.md, 100"})
   void every_class_and_every_method_that_a_document_names_exists(String document, int least)
       throws IOException {
-    Map<String, Path> sources = sources();
+    Map<String, List<Path>> sources = files().stream().collect(groupingBy(DocNamesTest::nameOf));
     List<String> missing = new ArrayList<>();
 
     List<MatchResult> names =
         NAME.matcher(Files.readString(Path.of("..", "docs", document))).results().toList();
     for (MatchResult name : names) {
-      Path source = sources.get(name.group(1) + ".java");
-      String member = name.group(2);
-      if (source == null || member != null && !Files.readString(source).contains(member + "(")) {
+      if (!anyHas(sources.getOrDefault(name.group(1) + ".java", List.of()), name.group(2))) {
         missing.add(name.group());
       }
     }
@@ -44,12 +43,30 @@ class DocNamesTest {
     assertEquals(List.of(), missing);
   }
 
+  /** Several modules may have a class of the same name. The method is null for only the class. */
+  private static boolean anyHas(List<Path> classes, String method) throws IOException {
+    for (Path source : classes) {
+      if (method == null || Files.readString(source).contains(method + "(")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** By file name; where several modules have one of the same name, any of them. */
   static Map<String, Path> sources() throws IOException {
+    return files().stream().collect(toMap(DocNamesTest::nameOf, file -> file, (one, two) -> one));
+  }
+
+  private static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.walk(Path.of(".."))) {
       return files
           .filter(file -> file.toString().contains("/src/") && file.toString().endsWith(".java"))
-          .collect(toMap(file -> file.getFileName().toString(), file -> file, (one, two) -> one));
+          .toList();
     }
+  }
+
+  private static String nameOf(Path file) {
+    return file.getFileName().toString();
   }
 }

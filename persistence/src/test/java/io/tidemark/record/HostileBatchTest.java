@@ -21,7 +21,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @EnumSource
-  void aRecordCountBeyondThePayloadIsRefusedBeforeAnythingIsAllocated(Compression compression) {
+  void a_record_count_beyond_the_payload_is_rejected_before_anything_is_allocated(Compression compression) {
     ByteBuffer bytes = Batches.batch(compression, "a");
     bytes.putInt(BatchLayout.RECORD_COUNT, Integer.MAX_VALUE);
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, Integer.MAX_VALUE);
@@ -34,7 +34,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void aDecompressionBombStopsAtTheBound(Compression compression) {
+  void a_decompression_bomb_stops_at_the_size_limit(Compression compression) {
     GrowingBytes zeros = new GrowingBytes(80 << 20);
     zeros.advance(80 << 20);
     GrowingBytes bomb = new GrowingBytes(0);
@@ -51,7 +51,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void theBoundIsExact(Compression compression) {
+  void records_decompress_up_to_the_size_limit_and_not_one_byte_more(Compression compression) {
     ByteBuffer bytes = Batches.batch(compression, "v".repeat(5_000));
     int unpacked = Batches.batch(Compression.NONE, "v".repeat(5_000)).limit() - 61;
     RecordBatch batch = RecordBatch.at(bytes, 0);
@@ -63,7 +63,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @ValueSource(shorts = {5, 6, 7})
-  void anUnknownCodecIsNamed(short codec) {
+  void the_error_for_an_unknown_codec_names_its_id(short codec) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a");
     bytes.putShort(BatchLayout.ATTRIBUTES, codec);
 
@@ -74,7 +74,7 @@ class HostileBatchTest {
   }
 
   @Test
-  void aSnappyBlockThatDeclaresMoreThanItCanHoldIsRefusedBeforeAnythingIsAllocated() {
+  void a_snappy_block_that_declares_more_than_it_can_hold_is_rejected_before_anything_is_allocated() {
     byte[] twoMillion = {(byte) 0x80, (byte) 0x89, 0x7a, 0, 'a'};
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(Compression.SNAPPY, 1, twoMillion), 0);
@@ -83,7 +83,7 @@ class HostileBatchTest {
   }
 
   @Test
-  void snappyWithoutBlocksIsReadAsSomeClientsWriteIt() throws IOException {
+  void snappy_without_block_framing_is_readable() throws IOException {
     ByteBuffer plain = Batches.batch(Compression.NONE, "a", "b");
     byte[] records = new byte[plain.limit() - RecordBatch.HEADER_BYTES];
     plain.get(RecordBatch.HEADER_BYTES, records);
@@ -104,7 +104,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @ValueSource(bytes = {0, 1, 3, -1})
-  void anotherMagicIsRefused(byte magic) {
+  void a_batch_with_another_magic_byte_is_rejected(byte magic) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").put(BatchLayout.MAGIC, magic);
 
     var refused = assertThrows(CorruptRecordException.class, () -> RecordBatch.at(bytes, 0));
@@ -113,7 +113,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @CsvSource({"-1,1", "0,-1", "0,2", "-2147483648,0", "5,7"})
-  void countsThatContradictEachOtherAreRefused(int lastOffsetDelta, int count) {
+  void counts_that_contradict_each_other_are_rejected(int lastOffsetDelta, int count) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a");
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
     bytes.putInt(BatchLayout.RECORD_COUNT, count);
@@ -125,7 +125,7 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @ValueSource(longs = {-1, Long.MIN_VALUE, Long.MAX_VALUE})
-  void offsetsOutsideOfTheLogAreRefused(long baseOffset) {
+  void offsets_outside_of_the_log_are_rejected(long baseOffset) {
     ByteBuffer bytes = Batches.batch(Compression.NONE, "a").putLong(0, baseOffset);
 
     var refused =
@@ -134,7 +134,7 @@ class HostileBatchTest {
   }
 
   @Test
-  void bytesBehindTheLastRecordAreRefused() {
+  void bytes_after_the_last_record_are_rejected() {
     byte[] record = {12, 0, 0, 0, 1, 1, 0};
 
     assertEquals(1, records(record, 1));
@@ -142,42 +142,42 @@ class HostileBatchTest {
   }
 
   @Test
-  void offsetDeltasMustRise() {
+  void offset_deltas_that_do_not_increase_are_rejected() {
     int[] twice = {12, 0, 0, 0, 1, 1, 0, 12, 0, 0, 0, 1, 1, 0};
 
     assertRefused("offset delta is 0", RecordBatch.at(payload(2, twice), 0));
   }
 
   @Test
-  void aVarintWithoutAnEndIsRefused() {
+  void a_varint_without_an_end_is_rejected() {
     int[] endless = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 
     assertRefused("varint", RecordBatch.at(payload(1, endless), 0));
   }
 
   @Test
-  void aFieldMustNotReachIntoTheNextRecord() {
+  void a_field_that_reaches_into_the_next_record_is_rejected() {
     int[] keyTooLong = {12, 0, 0, 0, 20, 1, 0, 12, 0, 0, 2, 1, 1, 0};
 
     assertRefused("key has length 10", RecordBatch.at(payload(2, keyTooLong), 0));
   }
 
   @Test
-  void aHeaderNeedsAKey() {
+  void a_header_without_a_key_is_rejected() {
     int[] absentKey = {16, 0, 0, 0, 1, 1, 2, 1, 1};
 
     assertRefused("header key has length -1", RecordBatch.at(payload(1, absentKey), 0));
   }
 
   @Test
-  void aRecordEndsWithItsHeaders() {
+  void bytes_after_the_headers_of_a_record_are_rejected() {
     int[] oneByteMore = {14, 0, 0, 0, 1, 1, 0, 0};
 
     assertRefused("1 extra bytes after its headers", RecordBatch.at(payload(1, oneByteMore), 0));
   }
 
   @Test
-  void aHeaderCountBeyondTheRecordIsRefusedBeforeAnythingIsAllocated() {
+  void a_header_count_beyond_the_record_is_rejected_before_anything_is_allocated() {
     int[] countless = {20, 0, 0, 0, 1, 1, 0xfe, 0xff, 0xff, 0xff, 0x0f};
 
     assertRefused(
@@ -185,7 +185,7 @@ class HostileBatchTest {
   }
 
   @Test
-  void anOffsetDeltaBeyondTheBatchIsRefused() {
+  void an_offset_delta_beyond_the_batch_is_rejected() {
     int[] beyond = {12, 0, 0, 2, 1, 1, 0};
 
     assertRefused("offset delta is 1", RecordBatch.at(payload(1, beyond), 0));

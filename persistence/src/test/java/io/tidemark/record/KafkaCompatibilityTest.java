@@ -86,7 +86,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void uncompressedBatchesAreKafkasByteForByte() {
+  void uncompressed_batches_have_the_same_bytes_as_in_kafka() {
     MemoryRecordsBuilder kafka =
         kafkaBuilder(Compression.NONE, 9, (short) 3, Integer.MAX_VALUE, false, false);
     appendSamples(kafka);
@@ -114,7 +114,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void aBatchWithoutAProducerHasNoSequence() {
+  void a_batch_without_a_producer_has_no_sequence() {
     ByteBuffer ours = Batches.batch(Compression.NONE, "a", "b");
 
     assertFalse(onlyBatch(ours).hasProducerId());
@@ -123,7 +123,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void kafkaSeesOurControlBit() {
+  void kafka_reads_the_control_bit_that_tidemark_writes() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
     ByteBuffer commitKey = ByteBuffer.allocate(4).putShort((short) 0).putShort((short) 1).flip();
     builder.append(Batches.TIMESTAMP, commitKey, null, List.of());
@@ -137,7 +137,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void weSeeKafkasControlAndTransactionBits() {
+  void tidemark_reads_the_control_and_transaction_bits_that_kafka_writes() {
     MemoryRecordsBuilder kafka = kafkaBuilder(Compression.NONE, 9, (short) 3, -1, true, true);
     kafka.appendEndTxnMarker(
         Batches.TIMESTAMP, new EndTransactionMarker(ControlRecordType.COMMIT, 0));
@@ -152,7 +152,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void recordsOfALogAppendTimeBatchCarryTheLogsTime() {
+  void records_of_a_log_append_time_batch_carry_the_logs_time() {
     ByteBuffer kafka = Batches.batch(Compression.NONE, "a", "b");
     DefaultRecordBatch batch = (DefaultRecordBatch) onlyBatch(kafka);
 
@@ -164,7 +164,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void aBatchThatCleaningHasEmptiedHasNoRecords() {
+  void a_batch_that_cleaning_has_emptied_has_no_records() {
     ByteBuffer kafka = ByteBuffer.allocate(RecordBatch.HEADER_BYTES);
     DefaultRecordBatch.writeEmptyHeader(
         kafka, (byte) 2, 9, (short) 3, 11, 5, 8, 2, TimestampType.CREATE_TIME, 77, false, false);
@@ -177,7 +177,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void offsetsThatCleaningHasRemovedAreSkipped() {
+  void offsets_that_cleaning_has_removed_are_skipped() {
     MemoryRecordsBuilder kafka = kafkaBuilder(Compression.ZSTD, -1, (short) -1, -1, false, false);
     kafka.appendWithOffset(44, Batches.TIMESTAMP, null, "a".getBytes());
     kafka.appendWithOffset(47, Batches.TIMESTAMP, null, "b".getBytes());
@@ -193,7 +193,7 @@ class KafkaCompatibilityTest {
   }
 
   @Test
-  void kafkaReadsSeveralStampedBatchesInARow() {
+  void kafka_reads_several_stamped_batches_in_a_row() {
     ByteBuffer produced =
         Batches.concatenated(
             Batches.batch(Compression.NONE, "a", "b"), Batches.batch(Compression.GZIP, "c"));

@@ -32,7 +32,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void aBatchOverTheLimitNamesSizeAndLimit() {
+  void the_error_for_a_batch_over_the_limit_names_its_size_and_the_limit() {
     ByteBuffer batch = Batches.batch(Compression.NONE, "a");
     int size = batch.limit();
 
@@ -44,7 +44,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void aProducerDoesNotChooseOffsets() {
+  void a_batch_with_offsets_chosen_by_the_producer_is_rejected() {
     assertRefused("base offset", Batches.batch(Compression.NONE, "a").putLong(0, 1));
   }
 
@@ -58,7 +58,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void aProducerDoesNotWriteControlRecords() {
+  void a_control_batch_from_a_producer_is_rejected() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
     builder.append(0, null, null, List.of());
 
@@ -66,7 +66,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void anIdempotentProducerNumbersItsBatches() {
+  void an_idempotent_batch_without_a_sequence_is_rejected() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
     builder.append(0, null, null, List.of());
 
@@ -75,7 +75,7 @@ class ProducedBatchesTest {
 
   @ParameterizedTest
   @EnumSource
-  void damageInsideARecordIsFoundBehindAMatchingChecksum(Compression compression) {
+  void damage_inside_a_record_is_detected_although_the_checksum_matches(Compression compression) {
     GrowingBytes records = new GrowingBytes(0);
     records.write(new byte[] {12, 0, 0, 0, 1, 3, 0}, 0, 7);
     GrowingBytes packed = new GrowingBytes(0);
@@ -86,7 +86,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void aBuilderStartsAfreshAfterEachBatch() {
+  void a_builder_is_reset_after_each_batch() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.ZSTD, 16);
     builder.producer(5, (short) 1, 10).append(100, null, Batches.bytes("first"), List.of());
     ByteBuffer first = builder.build(0, -1);
@@ -104,7 +104,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void buffersOfAnyKindOrderAndPositionAreReadAndLeftAlone() {
+  void buffers_of_any_kind_byte_order_and_position_are_read_and_not_changed() {
     ByteBuffer batch = Batches.batch(Compression.NONE, "a", "b");
     ByteBuffer direct = ByteBuffer.allocateDirect(200).order(ByteOrder.LITTLE_ENDIAN);
     direct.position(33).put(batch.duplicate()).limit(33 + batch.limit()).position(33);
@@ -123,7 +123,7 @@ class ProducedBatchesTest {
   }
 
   @Test
-  void appendingLeavesTheBuffersOfTheCallerAlone() {
+  void appending_does_not_change_the_buffers_of_the_caller() {
     ByteBuffer value = Batches.bytes("__value").position(2);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 16);
 

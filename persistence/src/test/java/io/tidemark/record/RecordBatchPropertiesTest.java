@@ -37,7 +37,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 300)
-  void sizesAreKnownBeforeBuilding(@ForAll("records") List<Record> records) {
+  void sizes_are_known_before_building(@ForAll("records") List<Record> records) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 0);
     for (Record r : records) {
       int alone = RecordBatchBuilder.bytesOfOne(r.key(), r.value(), r.headers());
@@ -52,12 +52,12 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 500)
-  void theSizeOfTextIsThatOfItsEncoding(@ForAll String text) {
+  void the_size_of_a_text_is_the_number_of_its_encoded_bytes(@ForAll String text) {
     assertEquals(text.getBytes(StandardCharsets.UTF_8).length, Utf8.length(text));
   }
 
   @Property(tries = 20)
-  void everyFlippedBitUnderTheChecksumIsFound(
+  void every_flipped_bit_under_the_checksum_is_found(
       @ForAll Compression compression, @ForAll("shortRecords") List<Record> records) {
     ByteBuffer bytes = Batches.builder(compression, records).build(0, -1);
     for (int bit = BatchLayout.ATTRIBUTES * 8; bit < bytes.limit() * 8; bit++) {
@@ -71,7 +71,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 50)
-  void everyTruncationIsFound(
+  void every_truncation_is_found(
       @ForAll Compression compression, @ForAll("shortRecords") List<Record> records) {
     ByteBuffer batch = Batches.builder(compression, records).build(0, -1);
     ByteBuffer two = Batches.concatenated(batch, batch);
@@ -86,14 +86,14 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 500)
-  void garbageIsNeverABatch(@ForAll @Size(min = 1, max = 200) byte[] garbage) {
+  void random_bytes_are_never_a_valid_batch(@ForAll @Size(min = 1, max = 200) byte[] garbage) {
     assertThrows(
         CorruptRecordException.class,
         () -> RecordBatches.validateProduced(ByteBuffer.wrap(garbage), 1_000));
   }
 
   @Property(tries = 1_000)
-  void aDamagedBatchWithAMatchingChecksumIsReadOrRefused(
+  void a_damaged_batch_with_a_matching_checksum_is_read_or_rejected(
       @ForAll Compression compression,
       @ForAll("shortRecords") List<Record> records,
       @ForAll @Size(min = 1, max = 4) List<@IntRange(min = 0, max = 1 << 16) Integer> places,
@@ -114,7 +114,7 @@ class RecordBatchPropertiesTest {
   }
 
   @Property(tries = 500)
-  void aPayloadOfGarbageIsReadOrRefused(
+  void a_payload_of_garbage_is_read_or_rejected(
       @ForAll Compression compression,
       @ForAll @Size(max = 100) byte[] garbage,
       @ForAll @IntRange(min = 1, max = 20) int count) {

@@ -44,7 +44,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void anInactiveControllerRefusesEverything() {
+  void an_inactive_controller_rejects_everything() {
     ControllerFixture controller = new ControllerFixture();
     controller.send(new Deactivated());
     assertEquals(ErrorCode.NOT_CONTROLLER, controller.error(new InitProducerId()));
@@ -52,7 +52,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aDirectoryOfAnotherClusterIsRefusedAndOneOfThisClusterIsNot() {
+  void a_directory_of_another_cluster_is_rejected_and_one_of_this_cluster_is_not() {
     ControllerFixture controller = new ControllerFixture();
     UUID foreign = new UUID(9, 9);
     assertEquals(
@@ -74,7 +74,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void anAnswerWaitsForItsRecordsToBeCommitted() {
+  void an_answer_waits_for_its_records_to_be_committed() {
     ControllerFixture controller = new ControllerFixture();
     controller.holdCommits();
     long token = controller.post(new InitProducerId());
@@ -106,7 +106,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aSessionIsConfirmedByARecordThatTheQuorumCommits() {
+  void a_session_is_confirmed_by_a_record_that_the_quorum_commits() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.holdCommits();
     long token = controller.post(new ConfirmSession(1, new UUID(1, 1)));
@@ -127,7 +127,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void noSessionIsConfirmedForAFencedBrokerOrAnotherIncarnation() {
+  void no_session_is_confirmed_for_a_fenced_broker_or_another_incarnation() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED,
@@ -146,7 +146,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void theMetadataSayWhetherABrokerWasFencedForItsSilence() {
+  void the_metadata_says_whether_a_broker_was_fenced_for_missed_heartbeats() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
     controller.die(1);
     assertTrue(controller.image.brokers().get(1).interrupted());
@@ -173,7 +173,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void waitingAnswersAreBoundedAndBrokersKeepTheirSessionsThen() {
+  void pending_answers_are_bounded_and_brokers_keep_their_sessions_at_the_bound() {
     ControllerFixture controller =
         new ControllerFixture(
             new ControllerSettings(Duration.ofSeconds(2), 2, Duration.ofSeconds(30), Map.of()));
@@ -191,7 +191,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void theSameIncarnationRegistersOnce() {
+  void the_same_incarnation_registers_once() {
     ControllerFixture controller = new ControllerFixture();
     BrokerRegistered first = (BrokerRegistered) controller.register(1, 1, true);
     assertEquals(first, controller.register(1, 1, true));
@@ -200,7 +200,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void anotherDirectoryIsRefusedWhileTheBrokerLives() {
+  void a_registration_with_another_directory_is_rejected_while_the_broker_is_alive() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     assertEquals(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION, controller.register(1, 2, true, 9).error());
@@ -209,7 +209,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void anotherDirectoryIsNeverACleanRestart() {
+  void a_registration_with_another_directory_is_never_a_clean_restart() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
     controller.die(1);
@@ -219,7 +219,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aNewIncarnationNeverLeadsInAnOldEpoch() {
+  void a_new_incarnation_never_leads_in_an_old_epoch() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
     PartitionState before = controller.state(partition);
@@ -233,7 +233,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void heartbeatsOfUnknownAndOldIncarnationsAreRefused() {
+  void heartbeats_of_unknown_and_old_incarnations_are_rejected() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     assertEquals(
         ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(new Heartbeat(7, 0, 99, false)));
@@ -243,7 +243,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aBrokerStaysFencedUntilItHasReadItsRegistration() {
+  void a_broker_stays_fenced_until_it_has_read_its_registration() {
     ControllerFixture controller = new ControllerFixture();
     controller.register(1, 1, true);
     long epoch = controller.epoch(1);
@@ -256,7 +256,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aSilentBrokerIsFencedAndItsPartitionsMove() {
+  void a_silent_broker_is_fenced_and_its_partitions_move() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
@@ -269,7 +269,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void brokersThatFallSilentTogetherLeaveInOneStep() {
+  void brokers_whose_sessions_expire_together_are_fenced_in_one_step() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int epoch = controller.state(partition).partitionEpoch();
@@ -280,7 +280,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aNewControllerGivesEveryBrokerAFullSession() {
+  void a_new_controller_gives_every_broker_a_full_session() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.now += 10 * SECOND;
     controller.send(new Activated(2, controller.image, controller.image.nextOffset()));
@@ -291,7 +291,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void theDeathOfAnOlderIncarnationIsIgnored() {
+  void the_death_of_an_older_incarnation_is_ignored() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     UUID old = controller.image.brokers().get(1).incarnation();
     controller.restart(1, 2, true);
@@ -300,7 +300,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aHeartbeatFromBeforeItsDeathDoesNotBringABrokerBack() {
+  void a_late_heartbeat_does_not_unfence_a_dead_broker() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     Heartbeat underWay =
         new Heartbeat(1, controller.epoch(1), controller.image.nextOffset(), false);
@@ -312,7 +312,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void aBrokerThatLeavesHandsOverAndThenMayShutDown() {
+  void a_stopping_broker_hands_over_its_leaderships_and_then_may_shut_down() {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
@@ -325,7 +325,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void theOnlyMemberMayShutDownAndIsEligibleOnceItIsFenced() {
+  void the_only_isr_member_may_shut_down_and_is_eligible_once_it_is_fenced() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
     assertEquals(new HeartbeatAnswered(ErrorCode.NONE, false, true), controller.leave(1));
@@ -338,7 +338,7 @@ class ControllerCoreTest {
   }
 
   @Test
-  void producerIdsAreNeverGivenTwiceAcrossControllers() {
+  void producer_ids_are_never_given_twice_across_controllers() {
     ControllerFixture controller = new ControllerFixture();
     assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.ask(new InitProducerId()));
     assertEquals(new ProducerIdGiven(ErrorCode.NONE, 1), controller.ask(new InitProducerId()));

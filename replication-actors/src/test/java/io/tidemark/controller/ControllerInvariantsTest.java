@@ -31,7 +31,7 @@ class ControllerInvariantsTest {
   private static final int STEPS = 150;
 
   @Property(tries = 200, shrinking = ShrinkingMode.OFF)
-  void electionsKeepTheirInvariants(@ForAll long seed) {
+  void elections_keep_their_invariants(@ForAll long seed) {
     new Run(seed).steps();
   }
 

@@ -34,7 +34,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void aGoodProposalIsWrittenAndAnsweredWithTheNewState() {
+  void a_valid_proposal_is_written_and_answered_with_the_new_state() {
     int before = controller.state(partition).partitionEpoch();
     PartitionAltered answer = (PartitionAltered) controller.ask(good);
     assertEquals(controller.state(partition), answer.state());
@@ -43,7 +43,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void aProposalOfThePresentIsrRulesOutOlderProposals() {
+  void a_proposal_of_the_current_isr_fences_older_proposals() {
     PartitionState before = controller.state(partition);
     AlterPartition present = controller.proposal(partition, before.isr());
 
@@ -54,7 +54,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void anUnknownPartitionIsRefused() {
+  void an_unknown_partition_is_rejected() {
     PartitionId other = new PartitionId(new UUID(9, 8), 0);
     assertEquals(
         ErrorCode.UNKNOWN_TOPIC_ID,
@@ -70,7 +70,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void anOlderLeaderEpochIsFenced() {
+  void an_older_leader_epoch_is_fenced() {
     controller.die(leader);
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, controller.error(good));
   }
@@ -83,7 +83,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void onlyTheLeaderProposes() {
+  void a_proposal_from_a_follower_is_rejected() {
     AlterPartition others =
         new AlterPartition(
             partition,
@@ -97,7 +97,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void anotherIncarnationOfTheLeaderIsStale() {
+  void a_proposal_from_another_incarnation_of_the_leader_is_rejected_as_stale() {
     AlterPartition stale =
         new AlterPartition(
             partition,
@@ -119,7 +119,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void anIsrIsASetOfReplicasWithTheLeader() {
+  void a_proposed_isr_must_be_a_set_of_replicas_that_contains_the_leader() {
     assertEquals(ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of()));
     assertEquals(ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of(follower)));
     assertEquals(ErrorCode.INVALID_REQUEST, controller.propose(partition, List.of(leader, leader)));
@@ -128,7 +128,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void aFencedBrokerDoesNotJoin() {
+  void a_fenced_broker_does_not_join_the_isr() {
     controller.die(follower);
     assertEquals(
         ErrorCode.INELIGIBLE_REPLICA, controller.propose(partition, List.of(leader, follower)));
@@ -153,7 +153,7 @@ class IsrAlterationTest {
   }
 
   @Test
-  void aLeaderThatDidNotStartUncleanlyCannotClaimRecovery() {
+  void a_leader_that_did_not_start_uncleanly_cannot_claim_recovery() {
     AlterPartition recovering =
         new AlterPartition(
             partition,

@@ -180,7 +180,7 @@ class LastReplicaScenariosTest {
   }
 
   @Test
-  void recoveryEndsByTheLeadersProposalOfItsPresentIsr() {
+  void recovery_ends_when_the_leader_proposes_its_current_isr() {
     PartitionId partition = lostByAll();
     List.of(1, 2, 3).forEach(id -> controller.logEnds(id, 0, 0));
     controller.tick();

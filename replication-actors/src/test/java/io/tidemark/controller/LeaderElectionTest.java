@@ -19,7 +19,7 @@ class LeaderElectionTest {
   private static final TopicConfig UNCLEAN = new TopicConfig(2, true, 1 << 20, -1, -1, -1);
 
   @Test
-  void theFirstLiveMemberOfTheIsrInAssignmentOrderLeads() {
+  void the_first_live_member_of_the_isr_in_assignment_order_leads() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1, 2, 3), List.of(), 1);
     PartitionState after = election(SAFE, 2, 3).leave(before, Set.of(1), true).orElseThrow();
     assertEquals(2, after.leader());
@@ -39,7 +39,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void theLastMemberOfTheIsrBecomesEligibleAndThePartitionLeaderless() {
+  void the_last_member_of_the_isr_becomes_eligible_and_the_partition_leaderless() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
     PartitionState after = election(SAFE, 3).leave(before, Set.of(1), true).orElseThrow();
     assertEquals(List.of(), after.isr());
@@ -49,7 +49,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void anEligibleReplicaLeadsWhenTheIsrIsEmpty() {
+  void an_eligible_replica_leads_when_the_isr_is_empty() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1, 2), -1);
     PartitionState after = election(SAFE, 2, 3).elect(before).orElseThrow();
     assertEquals(2, after.leader());
@@ -58,7 +58,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aMinIsrOfOneEmptiesTheElrAsSoonAsOneLeads() {
+  void a_min_isr_of_one_empties_the_elr_as_soon_as_a_leader_is_elected() {
     PartitionState before = state(List.of(1, 2), List.of(), List.of(1, 2), -1);
     PartitionState after =
         election(new TopicConfig(1, false, 1 << 20, -1, -1, -1), 2).elect(before).orElseThrow();
@@ -67,7 +67,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void theElrIsEmptiedWhenTheIsrHasMinIsrMembersAgain() {
+  void the_elr_is_emptied_when_the_isr_has_min_isr_members_again() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
     PartitionState after = election(SAFE, 1, 3).alter(before, Set.of(1, 3), false);
     assertEquals(List.of(1, 3), after.isr());
@@ -81,7 +81,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void anUncleanElectionForgetsTheElrAndMarksRecovery() {
+  void an_unclean_election_forgets_the_elr_and_marks_recovery() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(1), -1);
     assertEquals(Optional.empty(), election(UNCLEAN, 2, 3).elect(before), "not without asking");
     assertEquals(List.of(2, 3), election(UNCLEAN, 2, 3).uncleanCandidates(before));
@@ -94,7 +94,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aCleanCandidateIsPreferredToAnUncleanElection() {
+  void a_clean_candidate_is_preferred_to_an_unclean_election() {
     PartitionState before = state(List.of(1, 2, 3), List.of(), List.of(3), -1);
     PartitionState after = election(UNCLEAN, 1, 2, 3).elect(before).orElseThrow();
     assertEquals(3, after.leader());
@@ -102,7 +102,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void anUncleanRestartLeavesIsrAndElr() {
+  void a_replica_leaves_isr_and_elr_after_an_unclean_restart() {
     PartitionState before = state(List.of(1, 2, 3), List.of(1), List.of(2), 1);
     PartitionState leader = election(SAFE, 3).leave(before, Set.of(1), false).orElseThrow();
     assertEquals(List.of(), leader.isr());
@@ -113,7 +113,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void theLastMemberKeepsLeadingWhileItShutsDown() {
+  void the_last_member_keeps_leading_while_it_shuts_down() {
     PartitionState before = state(List.of(1, 2), List.of(1), List.of(), 1);
     Map<Integer, Broker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());
@@ -121,7 +121,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void aLastMemberThatShutsDownHandsOverToALiveEligibleReplica() {
+  void a_last_member_that_shuts_down_hands_over_to_a_live_eligible_replica() {
     PartitionState before = state(List.of(1, 2), List.of(1), List.of(2), 1);
     Map<Integer, Broker> brokers = brokers(2);
     brokers.put(1, broker(1, false).withShuttingDown());
@@ -132,7 +132,7 @@ class LeaderElectionTest {
   }
 
   @Test
-  void theReplicationFactorCapsMinIsr() {
+  void the_replication_factor_caps_min_isr() {
     PartitionState before = state(List.of(1), List.of(1), List.of(), 1);
     PartitionState after = election(SAFE).leave(before, Set.of(1), true).orElseThrow();
     assertEquals(List.of(1), after.elr());

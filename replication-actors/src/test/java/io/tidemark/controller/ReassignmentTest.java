@@ -83,7 +83,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void aLeaderThatStaysKeepsItsEpochUntilAReplicaIsRemoved() {
+  void a_leader_that_stays_keeps_its_epoch_until_a_replica_is_removed() {
     on(0, 1, 2);
     int epoch = state().leaderEpoch();
 
@@ -97,7 +97,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void aReplicaThatWasRemovedAndIsWantedAgainComesBackInANewEpoch() {
+  void a_removed_replica_is_added_again_in_a_new_leader_epoch() {
     on(0, 1, 2);
     int epoch = state().leaderEpoch();
 
@@ -121,7 +121,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void theOnlyReplicaMayMoveWithoutAPauseInWrites() {
+  void the_only_replica_may_move_without_a_pause_in_writes() {
     on(0);
 
     reassign(1);
@@ -134,7 +134,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void aCancelledReassignmentLeavesTheOldReplicas() {
+  void a_cancelled_reassignment_leaves_the_old_replicas() {
     on(0, 1, 2);
     reassign(3, 4, 5);
     inSync(List.of(0, 1, 2, 3));
@@ -148,7 +148,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void aCancelledReassignmentTakesTheLeadershipFromAnAddedReplica() {
+  void a_cancelled_reassignment_takes_the_leadership_from_an_added_replica() {
     on(0, 1, 2);
     reassign(3, 4, 5);
     inSync(List.of(0, 1, 3));
@@ -167,7 +167,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void cancellingIsRefusedWhenOnlyAddedReplicasHaveAllRecords() {
+  void cancelling_is_rejected_when_only_added_replicas_have_all_records() {
     on(0, 1);
     reassign(3, 4);
     inSync(List.of(0, 1, 3));
@@ -187,7 +187,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void anotherReassignmentTakesThePlaceOfTheOneUnderWay() {
+  void a_new_reassignment_replaces_the_one_in_progress() {
     on(0, 1, 2);
     reassign(0, 1, 3);
     inSync(List.of(0, 1, 2, 3));
@@ -202,7 +202,7 @@ class ReassignmentTest {
   }
 
   @Test
-  void aRepeatedRequestChangesNothing() {
+  void a_repeated_request_changes_nothing() {
     on(0, 1, 2);
     reassign(3, 4, 5);
     int partitionEpoch = state().partitionEpoch();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaPlacementTest {
 
   @Test
-  void leadersAndReplicasSpreadEvenlyOverBrokers() {
+  void leaders_and_replicas_spread_evenly_over_brokers() {
     List<List<Integer>> placed = new ReplicaPlacement(racks("a", "a", "a")).place(6, 2, 1, 0);
     assertEquals(Map.of(0, 2L, 1, 2L, 2, 2L), count(placed.stream().map(r -> r.get(0)).toList()));
     assertEquals(
@@ -27,7 +27,7 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void noRackHoldsTwoReplicasWhileAnotherHoldsNone() {
+  void no_rack_holds_two_replicas_while_another_holds_none() {
     List<Broker> brokers = racks("a", "a", "b", "b", "c", "c");
     for (int shift = 0; shift < 7; shift++) {
       for (List<Integer> replicas : new ReplicaPlacement(brokers).place(12, 3, shift, shift)) {
@@ -38,7 +38,7 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void moreReplicasThanRacksAreSharedOutEvenly() {
+  void replicas_spread_evenly_when_there_are_more_replicas_than_racks() {
     List<Broker> brokers = racks("a", "a", "a", "b", "b", "b");
     for (List<Integer> replicas : new ReplicaPlacement(brokers).place(12, 4, 3, 5)) {
       assertEquals(
@@ -48,14 +48,14 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void theFollowersOfOneBrokersLeadersDiffer() {
+  void partitions_with_the_same_leader_have_different_followers() {
     List<List<Integer>> placed = new ReplicaPlacement(racks("", "", "", "")).place(12, 2, 0, 0);
     assertEquals(
         3, placed.stream().filter(r -> r.get(0) == 0).map(r -> r.get(1)).distinct().count());
   }
 
   @Test
-  void fencedBrokersAreNotUsedWhenEnoughOthersExist() {
+  void fenced_brokers_are_not_used_when_enough_others_exist() {
     List<Broker> brokers = racks("a", "b", "c", "d");
     brokers.set(2, brokers.get(2).asFenced(false));
     new ReplicaPlacement(brokers).place(8, 3, 0, 0).forEach(r -> assertFalse(r.contains(2)));
@@ -94,7 +94,7 @@ class ReplicaPlacementTest {
   }
 
   @Test
-  void tooFewBrokersAreRefused() {
+  void a_placement_on_too_few_brokers_is_rejected() {
     ReplicaPlacement placement = new ReplicaPlacement(racks("a", "b"));
     assertTrue(
         assertThrows(IllegalArgumentException.class, () -> placement.place(1, 3, 0, 0))

@@ -21,7 +21,7 @@ class TopicCreationTest {
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
 
   @Test
-  void aTopicComesWithAllItsPartitionsInOneBatch() {
+  void a_topic_and_all_its_partitions_are_created_in_one_batch() {
     controller.ask(new CreateTopic(controller.topicId(), "orders", 6, 3, Map.of()));
     assertEquals(7, controller.batches.get(controller.batches.size() - 1).size());
     List<PartitionId> partitions = controller.image.partitionsOf("orders");
@@ -35,7 +35,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void onlyLiveReplicasAreInTheFirstIsr() {
+  void only_live_replicas_are_in_the_first_isr() {
     controller.die(2);
     PartitionId partition = controller.create("orders", 3, Map.of());
     assertEquals(3, controller.state(partition).replicas().size());
@@ -77,13 +77,13 @@ class TopicCreationTest {
   }
 
   @Test
-  void aNameIsTakenOnce() {
+  void a_second_topic_with_the_same_name_is_rejected() {
     assertEquals(ErrorCode.NONE, error("orders", 1, 1, Map.of()));
     assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, error("orders", 1, 1, Map.of()));
   }
 
   @Test
-  void partitionsAndReplicasHaveBounds() {
+  void partition_counts_and_replication_factors_out_of_range_are_rejected() {
     assertEquals(ErrorCode.INVALID_PARTITIONS, error("a", 0, 1, Map.of()));
     assertEquals(ErrorCode.INVALID_PARTITIONS, error("a", 1_001, 1, Map.of()));
     assertEquals(ErrorCode.INVALID_REPLICATION_FACTOR, error("a", 1, 0, Map.of()));
@@ -91,7 +91,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void allTopicsTogetherHaveABound() {
+  void the_total_size_of_all_topics_is_limited() {
     for (int topic = 0; topic < 10; topic++) {
       assertEquals(ErrorCode.NONE, error("t" + topic, 1_000, 1, Map.of()));
     }
@@ -136,7 +136,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void settingsAreReadAndTheRestIsDefault() {
+  void given_settings_are_read_and_the_others_get_their_defaults() {
     ControllerFixture withoutDefaults = new ControllerFixture(ControllerSettings.DEFAULT);
     List.of(1, 2, 3).forEach(withoutDefaults::start);
     PartitionId partition =
@@ -166,7 +166,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void retentionIsReadWithItsUnits() {
+  void retention_is_read_with_its_units() {
     assertEquals(
         new TopicConfig(2, false, 1_052_672, 1L << 40, 604_800_000L, 60_000),
         TopicConfig.parse(
@@ -191,7 +191,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void aRepeatedRequestIsAnsweredAsTheFirstWas() {
+  void a_repeated_request_gets_the_same_answer_as_the_first() {
     CreateTopic request = new CreateTopic(controller.topicId(), "orders", 1, 1, Map.of());
     assertEquals(ErrorCode.NONE, controller.error(request));
     assertEquals(ErrorCode.NONE, controller.error(request));

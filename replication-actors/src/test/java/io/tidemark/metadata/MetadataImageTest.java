@@ -25,7 +25,7 @@ class MetadataImageTest {
   private static final PartitionId PARTITION = new PartitionId(TOPIC, 0);
 
   @Test
-  void aBrokerIsFencedUntilItIsUnfencedAndItsEpochIsTheOffset() {
+  void a_broker_is_fenced_until_it_is_unfenced_and_its_epoch_is_the_offset() {
     MetadataImage image = fold(new LeaderStarted(1, 1), registered(1, 100));
     assertEquals(1, image.brokers().get(1).epoch());
     assertEquals(true, image.brokers().get(1).fenced());
@@ -38,7 +38,7 @@ class MetadataImageTest {
   }
 
   @Test
-  void aRecordThatDoesNotFollowIsRefused() {
+  void a_record_out_of_order_is_rejected() {
     MetadataImage image = fold(registered(1, 100), new TopicCreated("t", TOPIC, Map.of()));
     refused(image, 1, new LeaderStarted(1, 1));
     refused(image, 3, new LeaderStarted(1, 1));
@@ -50,7 +50,7 @@ class MetadataImageTest {
   }
 
   @Test
-  void aReassignedPartitionIsFoundOnItsNewBrokersOnly() {
+  void a_reassigned_partition_is_found_on_its_new_brokers_only() {
     MetadataImage image =
         fold(
             new TopicCreated("t", TOPIC, Map.of()),
@@ -66,13 +66,13 @@ class MetadataImageTest {
   }
 
   @Test
-  void theSmallestTransportLimitsMessages() {
+  void the_smallest_transport_limit_of_all_brokers_limits_messages() {
     assertEquals(Integer.MAX_VALUE, MetadataImage.EMPTY.smallestMaxMessageBytes());
     assertEquals(50, fold(registered(1, 100), registered(2, 50)).smallestMaxMessageBytes());
   }
 
   @Test
-  void replicasOfTheLogFoldToEqualImages() {
+  void replicas_of_the_log_build_equal_images() {
     MetadataRecord[] log = {
       registered(1, 100), new TopicCreated("t", TOPIC, Map.of()), new ProducerIdsGiven(1_000)
     };

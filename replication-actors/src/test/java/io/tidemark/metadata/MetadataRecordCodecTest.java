@@ -80,7 +80,7 @@ class MetadataRecordCodecTest {
           new ProducerIdsGiven(1_000));
 
   @Test
-  void everyKindOfRecordComesBackEqual() {
+  void every_kind_of_record_is_equal_after_encoding_and_decoding() {
     Set<Class<?>> kinds = new HashSet<>();
     for (MetadataRecord record : ONE_OF_EACH) {
       kinds.add(record.getClass());
@@ -97,7 +97,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void aFailingBrokersPartitionsFitOneBatchOfTwoMebibytes() {
+  void a_failing_brokers_partitions_fit_one_batch_of_two_mebibytes() {
     PartitionState large =
         new PartitionState(
             List.of(1_001, 1_002, 1_003),
@@ -115,7 +115,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void aNewerVersionIsRefusedByName() {
+  void a_newer_version_is_rejected_with_an_error_that_names_it() {
     byte[] bytes = MetadataRecordCodec.encode(new ProducerIdsGiven(1));
     bytes[0] = 2;
     assertTrue(refusal(bytes).contains("version 2, but this release reads versions up to 1"));

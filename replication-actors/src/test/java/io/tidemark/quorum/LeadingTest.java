@@ -33,7 +33,7 @@ class LeadingTest {
   }
 
   @Test
-  void leadershipIsUsableOnceTheFirstOwnRecordIsOnAMajority() {
+  void leadership_is_usable_once_the_first_own_record_is_on_a_majority() {
     LoneMember leader = LoneMember.leading();
     assertEquals(1, leader.core.leaderId());
     assertFalse(leader.core.isLeader());
@@ -46,7 +46,7 @@ class LeadingTest {
   }
 
   @Test
-  void theFirstRecordOfAnEpochIsAControlRecord() {
+  void the_first_record_of_an_epoch_is_a_control_record() {
     LoneMember leader = LoneMember.leading();
     List<RecordBatch> batches = RecordBatches.list(leader.disk.read(0, 1, 1 << 20));
     assertTrue(batches.get(0).isControl());
@@ -54,7 +54,7 @@ class LeadingTest {
   }
 
   @Test
-  void aMajorityOfAnOlderEpochsRecordsIsNotCommitted() {
+  void records_of_an_older_epoch_are_not_committed_by_a_majority_alone() {
     LoneMember leader = LoneMember.restartedWith(knewLeader(1, 3), records(1, 0, 5, 0));
     leader.pass(1_300);
     leader.give(new QuorumInput.VoteAnswered(LoneMember.answer(2, 1, true, true)));
@@ -66,7 +66,7 @@ class LeadingTest {
   }
 
   @Test
-  void aVotersIdWithAnotherDirectoryFollowsButDoesNotCount() {
+  void a_voters_id_with_another_directory_follows_but_does_not_count() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(2, new UUID(8, 8), 1));
     assertEquals(0, leader.core.highWatermark());
@@ -105,7 +105,7 @@ class LeadingTest {
   }
 
   @Test
-  void anAppendForAnotherEpochIsDropped() {
+  void an_append_for_another_epoch_is_dropped() {
     LoneMember leader = LoneMember.leading();
     leader.give(append(0, 1));
     assertEquals(0, leader.replica(Persist.class).size());
@@ -122,7 +122,7 @@ class LeadingTest {
   }
 
   @Test
-  void aLeaderThatIsAboutToStopHandsOverToTheLongestLog() {
+  void a_leader_that_is_about_to_stop_hands_over_to_the_longest_log() {
     LoneMember leader = LoneMember.leading();
     leader.give(fetched(3, directory(3), 1)).give(fetched(2, directory(2), 0));
     leader.give(new QuorumInput.ResignRequested());
@@ -163,7 +163,7 @@ class LeadingTest {
   }
 
   @Test
-  void anotherPartitionsFetchIsRefused() {
+  void a_fetch_for_another_partition_is_rejected() {
     LoneMember leader = LoneMember.leading();
     PartitionId other = new PartitionId(new UUID(5, 5), 0);
     FetchRequest own = fetch(2, directory(2), 1, 0, -1);

@@ -153,7 +153,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void aDeadLeaderIsReplacedWithinOneAndAHalfSeconds() {
+  void a_dead_leader_is_replaced_within_one_and_a_half_seconds() {
     for (long seed = 0; seed < 50; seed++) {
       QuorumSimulation simulation = withLeader(seed, 3, 0);
       simulation.crash(simulation.leader().id);
@@ -162,7 +162,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void aLeaderThatIsSeenToDieIsReplacedAtOnce() {
+  void a_leader_whose_death_is_reported_is_replaced_at_once() {
     int late = 0;
     for (long seed = 0; seed < 50; seed++) {
       QuorumSimulation simulation = withLeader(seed, 3, 0);
@@ -191,7 +191,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void aSoleVoterFormsAndLeadsByItself() {
+  void a_single_voter_forms_the_quorum_and_leads_it() {
     QuorumSimulation simulation = new QuorumSimulation(1, 1, 1);
     assertTrue(simulation.runUntil(100, () -> simulation.leader() != null));
     simulation.append(simulation.leader());
@@ -214,7 +214,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void anObserverFollowsTheLeaderThroughElections() {
+  void an_observer_follows_the_leader_through_elections() {
     QuorumSimulation simulation = withLeader(3, 3, 1);
     Node observer = simulation.node(4);
     simulation.run(1_000);
@@ -259,7 +259,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void anOrderlyStopHandsOverAtOnce() {
+  void an_orderly_stop_hands_over_at_once() {
     QuorumSimulation simulation = withLeader(4, 3, 0);
     Node stopping = simulation.leader();
     simulation.give(stopping, new QuorumInput.ResignRequested());

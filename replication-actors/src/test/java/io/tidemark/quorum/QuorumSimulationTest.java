@@ -32,7 +32,7 @@ class QuorumSimulationTest {
   }
 
   @Test
-  void threeVotersKeepTheInvariantsAndRecover() {
+  void three_voters_keep_the_invariants_and_recover() {
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
       simulate(seed, 3);
     }
@@ -41,7 +41,7 @@ class QuorumSimulationTest {
   }
 
   @Test
-  void fiveVotersKeepTheInvariantsAndRecover() {
+  void five_voters_keep_the_invariants_and_recover() {
     for (long seed = FIRST; seed < FIRST + RUNS / 2; seed++) {
       simulate(seed, 5);
     }

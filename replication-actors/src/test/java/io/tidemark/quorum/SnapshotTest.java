@@ -95,7 +95,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aPieceForAnotherPositionIsNotTaken() {
+  void a_snapshot_chunk_for_another_position_is_ignored() {
     LoneMember member = sentToTheSnapshot();
     answered(member, piece(90, 0, 2));
 
@@ -107,7 +107,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aPieceOfAnotherSnapshotIsNotTaken() {
+  void a_chunk_of_another_snapshot_is_ignored() {
     LoneMember member = sentToTheSnapshot();
     answered(member, piece(90, 0, 2));
 
@@ -130,7 +130,7 @@ class SnapshotTest {
   }
 
   @Test
-  void anUnansweredPieceIsAskedForAgain() {
+  void an_unanswered_request_for_a_snapshot_chunk_is_repeated() {
     LoneMember member = sentToTheSnapshot();
     answered(member, piece(90, 0, 2));
 
@@ -140,7 +140,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aSnapshotBelowTheOwnHighWatermarkIsFatal() {
+  void a_snapshot_below_the_own_high_watermark_is_fatal() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();
     FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, 2, 4);
@@ -156,7 +156,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aRestartedMemberBeginsWithItsOwnSnapshot() {
+  void a_restarted_member_begins_with_its_own_snapshot() {
     LogSnapshot snapshot = new LogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT));
 
     LoneMember member =
@@ -204,7 +204,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aLeaderAnswersWithThePieceThatWasAskedFor() {
+  void a_leader_answers_with_the_requested_snapshot_chunk() {
     LoneMember leader = leadingWithSnapshot();
 
     leader.give(new QuorumInput.Asked(3, new FetchSnapshotRequest(2, directory(2), 1, 4, 0, 2, 2)));
@@ -226,7 +226,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aLeaderRefusesOtherEpochsSnapshotsAndPositions() {
+  void a_leader_rejects_other_epochs_snapshots_and_positions() {
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, errorOfPiece(0, 4, 0));
     assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, errorOfPiece(2, 4, 0));
     assertEquals(ErrorCode.SNAPSHOT_NOT_FOUND, errorOfPiece(1, 2, 0));

@@ -66,7 +66,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aNewVoterCountsFromTheAppendOnAndTheChangeIsAnsweredWhenItIsCommitted() {
+  void a_new_voter_counts_from_the_append_on_and_the_change_is_answered_when_it_is_committed() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
 
@@ -84,7 +84,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void anAppendThatIsNotDurableYetCountsToo() {
+  void a_new_voter_counts_before_its_record_is_durable() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     leader.flushesAtOnce = false;
@@ -96,7 +96,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aNewcomerThatHasNotCaughtUpIsRefusedForNow() {
+  void a_new_voter_that_has_not_caught_up_is_rejected_for_now() {
     LoneMember leader = leading();
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(add(leader, FOURTH)));
 
@@ -111,7 +111,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aNewcomerThatWentSilentIsRefusedForNow() {
+  void a_new_voter_that_has_stopped_fetching_is_rejected_for_now() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     leader.pass(QuorumSettings.DEFAULT.fetchTimeoutMs() + 1);
@@ -120,7 +120,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aChangeWaitsUntilTheOneBeforeItIsCommitted() {
+  void a_change_waits_until_the_one_before_it_is_committed() {
     LoneMember leader = leading();
     acknowledges(leader, 4, directory(4), 1);
     add(leader, FOURTH);
@@ -130,7 +130,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aChangeWaitsUntilTheLeadersOwnEpochIsCommitted() {
+  void a_change_waits_until_the_leaders_own_epoch_is_committed() {
     LoneMember leader = LoneMember.leading();
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, answer(remove(leader, 3)));
@@ -165,7 +165,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void theLastVoterStays() {
+  void the_removal_of_the_last_voter_is_rejected() {
     LoneMember leader = leading();
     remove(leader, 2);
     acknowledges(leader, 3, directory(3), 2);
@@ -179,7 +179,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aRemovedLeaderLeadsWithoutCountingItselfAndResignsAfterTheCommit() {
+  void a_removed_leader_leads_without_counting_itself_and_resigns_after_the_commit() {
     LoneMember leader = leading();
     remove(leader, 1);
     assertTrue(leader.core.isLeader());
@@ -208,7 +208,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void onlyALeaderChangesVoters() {
+  void only_a_leader_changes_voters() {
     LoneMember member = LoneMember.restartedWith(knewLeader(4, 2));
 
     assertEquals(ErrorCode.NOT_CONTROLLER, answer(remove(member, 3)));
@@ -232,7 +232,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void aVoteIsGrantedToAVoterThatIsNotKnownHereYet() {
+  void a_vote_is_granted_to_a_voter_that_is_not_known_here_yet() {
     LoneMember member = LoneMember.restartedWith();
 
     assertTrue(member.vote(request(3, 4, 5, 9, false)).granted());
@@ -248,14 +248,14 @@ class VoterChangesTest {
   }
 
   @Test
-  void anEmptyDirectoryGrantsNoVote() {
+  void a_member_with_an_empty_directory_grants_no_vote() {
     LoneMember member = LoneMember.withEmptyDisk();
 
     assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request(3, 2, 5, 9, false)).error());
   }
 
   @Test
-  void aWipedVoterIsReplacedByItsNewDirectoryAndCountsAgain() {
+  void a_wiped_voter_is_replaced_by_its_new_directory_and_counts_again() {
     QuorumSimulation simulation = new QuorumSimulation(853, 3, 0);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(500);
@@ -281,7 +281,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void allVotersAreReplacedOneByOneAndTheNewOnesElectALeader() {
+  void all_voters_are_replaced_one_by_one_and_the_new_ones_elect_a_leader() {
     QuorumSimulation simulation = new QuorumSimulation(854, 2, 2);
     assertTrue(simulation.runUntil(5_000, () -> simulation.leader() != null));
     simulation.run(1_000);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class VotingTest {
 
   @Test
-  void aVoteIsAnsweredOnlyWhenItIsDurable() {
+  void a_vote_is_answered_only_when_it_is_durable() {
     LoneMember member = LoneMember.restartedWith();
     member.flushesAtOnce = false;
     member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
@@ -47,21 +47,21 @@ class VotingTest {
   }
 
   @Test
-  void theSameCandidateIsGrantedAgainAfterARestart() {
+  void the_same_candidate_is_granted_again_after_a_restart() {
     LoneMember member = LoneMember.restartedWith(votedFor(3, 2));
     assertTrue(member.vote(request(3, 2, -1, 0, false)).granted());
     assertFalse(member.vote(request(3, 3, -1, 0, false)).granted());
   }
 
   @Test
-  void anOlderEpochIsFencedWithTheOwnEpochAndLeader() {
+  void an_older_epoch_is_fenced_with_the_own_epoch_and_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     VoteResponse response = member.vote(request(4, 2, -1, 0, false));
     assertEquals(new VoteResponse(ErrorCode.FENCED_LEADER_EPOCH, 1, 5, 3, false, false), response);
   }
 
   @Test
-  void aCandidateWithAShorterLogIsRefusedButItsEpochIsTaken() {
+  void a_candidate_with_a_shorter_log_is_rejected_but_its_epoch_is_adopted() {
     LoneMember member = LoneMember.restartedWith(votedFor(2, 2), records(2, 0, 5, 0));
     assertFalse(member.vote(request(3, 3, 2, 4, false)).granted());
     assertEquals(3, member.core.epoch());
@@ -70,7 +70,7 @@ class VotingTest {
   }
 
   @Test
-  void aRequestToAnotherDirectoryIsRefused() {
+  void a_request_to_another_directory_is_rejected() {
     LoneMember member = LoneMember.restartedWith();
     VoteRequest request = new VoteRequest(3, 2, directory(2), 1, new UUID(9, 9), -1, 0, false);
     assertEquals(ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request).error());
@@ -78,14 +78,14 @@ class VotingTest {
   }
 
   @Test
-  void noVoteIsGrantedInAnEpochWithAKnownLeader() {
+  void no_vote_is_granted_in_an_epoch_with_a_known_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     assertFalse(member.vote(request(5, 2, 9, 9, false)).granted());
     assertEquals(3, member.core.leaderId());
   }
 
   @Test
-  void aPreVoteChangesNothing() {
+  void a_pre_vote_changes_nothing() {
     LoneMember member = LoneMember.restartedWith(votedFor(2, 2));
     long before = member.disk.state().sequenceNr();
     assertTrue(member.vote(request(2, 3, -1, 0, true)).granted());
@@ -95,7 +95,7 @@ class VotingTest {
   }
 
   @Test
-  void aFollowerRefusesPreVotesOnceItsLeaderAnsweredAndUntilItIsSuspected() {
+  void a_follower_rejects_pre_votes_once_its_leader_answered_and_until_it_is_suspected() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     assertTrue(member.vote(request(5, 2, -1, 0, true)).granted());
     member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
@@ -105,7 +105,7 @@ class VotingTest {
   }
 
   @Test
-  void aSuspectedLeaderMakesAFollowerAskForPreVotesSoon() {
+  void a_suspected_leader_makes_a_follower_ask_for_pre_votes_soon() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.give(new QuorumInput.Suspected(2)).pass(100);
     assertEquals(List.of(), member.all(QuorumEffect.SendVote.class));
@@ -198,7 +198,7 @@ class VotingTest {
   }
 
   @Test
-  void aStoredEpochBelowTheLogsIsRaisedToIt() {
+  void a_stored_epoch_below_the_epoch_of_the_log_is_raised_to_it() {
     LoneMember member = LoneMember.restartedWith(knewLeader(2, 3), records(4, 0, 1, 0));
     assertEquals(4, member.core.epoch());
     assertEquals(-1, member.core.leaderId());
@@ -206,7 +206,7 @@ class VotingTest {
   }
 
   @Test
-  void anAnswerOfANewerEpochMovesAFollowerToItsLeader() {
+  void an_answer_of_a_newer_epoch_moves_a_follower_to_its_leader() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     member.give(
         new QuorumInput.Answered(1, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, 6)));
@@ -216,7 +216,7 @@ class VotingTest {
   }
 
   @Test
-  void aWipedVoterHasNoVote() {
+  void a_wiped_voter_has_no_vote() {
     LoneMember member = LoneMember.restarted(new UUID(8, 8));
     assertEquals(
         ErrorCode.INCONSISTENT_VOTER_SET, member.vote(request(3, 2, -1, 0, false)).error());
@@ -263,14 +263,14 @@ class VotingTest {
   }
 
   @Test
-  void illegalTransitionsThrow() {
+  void illegal_transitions_throw() {
     assertThrows(IllegalStateException.class, () -> QuorumState.RESIGNED.to(QuorumState.LEADER));
     assertThrows(IllegalStateException.class, () -> QuorumState.FOLLOWER.to(QuorumState.CANDIDATE));
     assertThrows(IllegalStateException.class, () -> QuorumState.STOPPED.to(QuorumState.UNATTACHED));
   }
 
   @Test
-  void addressesComeFromTheVoters() {
+  void a_member_takes_the_addresses_of_voters_from_the_voter_set() {
     LoneMember member = LoneMember.restartedWith();
     assertEquals("host2:1", member.core.addressOf(2));
     assertNull(member.core.addressOf(4));

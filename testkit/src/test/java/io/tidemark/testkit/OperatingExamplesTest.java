@@ -194,7 +194,7 @@ class OperatingExamplesTest {
   }
 
   @Test
-  void retention() {
+  void the_example_creates_a_topic_with_retention_and_deletes_records() {
     int partitions = 12;
     int replicas = 1;
     // docs: retention

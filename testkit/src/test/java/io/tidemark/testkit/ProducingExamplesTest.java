@@ -93,7 +93,7 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void supervision() {
+  void the_example_resumes_after_a_record_that_was_not_written() {
     List<Order> orders = List.of(ORDERS.get(0), new Order("customer-9", "x".repeat(2_000_000)));
     // docs: supervision
     CompletionStage<Done> written =

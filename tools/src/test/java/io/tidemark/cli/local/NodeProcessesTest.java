@@ -21,7 +21,7 @@ class NodeProcessesTest {
   }
 
   @Test
-  void aCollectorThatTheEnvironmentNamesIsFound() {
+  void a_garbage_collector_in_the_java_options_is_detected() {
     assertTrue(NodeProcesses.namesCollector("-Xmx1g -XX:+UseZGC"));
     assertTrue(NodeProcesses.namesCollector("-XX:+UseParallelGC"));
     assertFalse(NodeProcesses.namesCollector("-XX:+UseStringDeduplication -Xlog:gc"));
