@@ -46,6 +46,8 @@ public final class ConsumerSettings<K, V> {
   private final Config config;
   private final Consumer<ConsumerEvent> listener;
   private final ConsumerConfig checked;
+  private final OffsetReset offsetReset;
+  private final BadRecords badRecords;
 
   private ConsumerSettings(
       TidemarkClient client,
@@ -59,6 +61,8 @@ public final class ConsumerSettings<K, V> {
     this.config = config;
     this.listener = listener;
     this.checked = new ConsumerConfig(config);
+    this.offsetReset = OffsetReset.valueOf(checked.offsetReset().toUpperCase(Locale.ROOT));
+    this.badRecords = BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
   /** Reads {@code tidemark.consumer} from the configuration of the client's actor system. */
@@ -227,11 +231,11 @@ public final class ConsumerSettings<K, V> {
   }
 
   OffsetReset offsetReset() {
-    return OffsetReset.valueOf(checked.offsetReset().toUpperCase(Locale.ROOT));
+    return offsetReset;
   }
 
   BadRecords badRecords() {
-    return BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
+    return badRecords;
   }
 
   String deadLetterTopic() {

@@ -23,7 +23,7 @@ public final class ProducerStates {
    * Maximum number of producers. Beyond it, the one that has been inactive for longest is
    * forgotten, unless a transaction needs it.
    */
-  static final int MAX_PRODUCERS = Transactions.MAX_MARKERS;
+  static final int MAX_PRODUCERS = 10_000;
 
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
   public record Batch(
@@ -119,7 +119,7 @@ public final class ProducerStates {
     }
     Transactions after =
         batch.isTransactional()
-            ? transactions.append(batch, baseOffset, highWatermark)
+            ? transactions.append(batch, baseOffset, highWatermark, MAX_PRODUCERS)
             : transactions;
     if (batch.isControl()) {
       return with(after);

@@ -25,9 +25,6 @@ public record Transactions(
     List<Ended> recent,
     long undoableFrom,
     AbortedIndex aborted) {
-  /** Maximum number of producers whose last marker is remembered. */
-  static final int MAX_MARKERS = 10_000;
-
   /** A transaction without a marker. */
   public record Open(short producerEpoch, long firstOffset) {
     public static final Open NONE = new Open((short) -1, Long.MAX_VALUE);
@@ -89,10 +86,14 @@ public record Transactions(
     return isOpen(producerId) || markerOf(producerId).offset() >= undoableFrom;
   }
 
-  /** Adds a transactional batch or a marker. */
-  Transactions append(RecordBatch batch, long offset, long highWatermark) {
+  /**
+   * Adds a transactional batch or a marker.
+   *
+   * @param maxProducers maximum number of producers whose last marker is remembered
+   */
+  Transactions append(RecordBatch batch, long offset, long highWatermark, int maxProducers) {
     if (batch.isControl()) {
-      return end(TransactionMarker.of(batch), offset, highWatermark);
+      return end(TransactionMarker.of(batch), offset, highWatermark, maxProducers);
     }
     if (isOpen(batch.producerId())) {
       return this;
@@ -105,7 +106,7 @@ public record Transactions(
         aborted);
   }
 
-  private Transactions end(TransactionMarker marker, long offset, long highWatermark) {
+  private Transactions end(TransactionMarker marker, long offset, long highWatermark, int maxProducers) {
     long id = marker.producerId();
     int committed = BinarySearch.first(recent, each -> each.offset() >= highWatermark);
     List<Ended> kept = new ArrayList<>(recent.subList(committed, recent.size()));
@@ -113,7 +114,7 @@ public record Transactions(
     PMap<Long, Open> stillOpen = open.minus(id);
     return new Transactions(
         stillOpen,
-        withRoomFor(id)
+        withRoomFor(id, maxProducers)
             .plus(id, new Marker(marker.producerEpoch(), marker.coordinatorEpoch(), offset)),
         List.copyOf(kept),
         committed == 0 ? undoableFrom : recent.get(committed - 1).offset() + 1,
@@ -124,8 +125,8 @@ public record Transactions(
                     id, openOf(id).firstOffset(), offset, firstOf(stillOpen, offset + 1))));
   }
 
-  private PMap<Long, Marker> withRoomFor(long producerId) {
-    if (markers.size() < MAX_MARKERS || markers.containsKey(producerId)) {
+  private PMap<Long, Marker> withRoomFor(long producerId, int maxProducers) {
+    if (markers.size() < maxProducers || markers.containsKey(producerId)) {
       return markers;
     }
     return markers.keySet().stream()
