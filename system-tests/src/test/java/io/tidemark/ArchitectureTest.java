@@ -39,7 +39,7 @@ class ArchitectureTest {
           Map.entry("record.CompressionCodec", "compressors are streams; these end in memory"),
           Map.entry("record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
           Map.entry("record.FileRegion", "the way from a file to a socket"),
-          Map.entry("log.BatchReader", "passes on the IOException of the disk's reader"),
+          Map.entry("log.BatchReader", "reads for several threads; passes on an IOException"),
           Map.entry("log.EntrySource", "the way to the disk, with its IOException"),
           Map.entry("log.StoppedLogStates", "hands the actors' last states to the storage"),
           Map.entry("log.JournalSpace", "deletes the events that the log's actor does not need"),
@@ -126,6 +126,19 @@ class ArchitectureTest {
     for (Impurity impurity : Impurity.values()) {
       assertTrue(classes.stream().flatMap(impurity::in).findAny().isPresent(), impurity::name);
     }
+  }
+
+  @Test
+  void a_synchronized_method_and_a_volatile_field_count_as_threads() {
+    class Shared {
+      volatile int count;
+
+      synchronized void clear() {
+        count = 0;
+      }
+    }
+
+    assertEquals(2, Impurity.THREADS.in(new ClassFileImporter().importClass(Shared.class)).count());
   }
 
   private static Stream<JavaClass> server() {

@@ -1,5 +1,6 @@
 package io.tidemark;
 
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.List;
@@ -27,7 +28,7 @@ enum Impurity {
       List.of("java.io.", "java.nio.file.", "java.nio.channels.", "java.net."),
       Set.of("java.io.Serializable"),
       Set.of()),
-  CHANCE(
+  RANDOMNESS(
       List.of(
           "java.util.Random",
           "java.util.SplittableRandom",
@@ -58,7 +59,21 @@ enum Impurity {
         origin.getAccessesFromSelf().stream()
             .filter(access -> methods.contains(nameOf(access)))
             .map(JavaAccess::getDescription);
-    return Stream.concat(byType, byMethod).map(found -> name() + ": " + found);
+    Stream<String> byModifier = this == THREADS ? sharedMembers(origin) : Stream.empty();
+    return Stream.of(byType, byMethod, byModifier)
+        .flatMap(found -> found)
+        .map(found -> name() + ": " + found);
+  }
+
+  /** ArchUnit shows these modifiers, but not a synchronized block. */
+  private static Stream<String> sharedMembers(JavaClass origin) {
+    return Stream.concat(
+        origin.getMethods().stream()
+            .filter(method -> method.getModifiers().contains(JavaModifier.SYNCHRONIZED))
+            .map(method -> method.getFullName() + " is synchronized"),
+        origin.getFields().stream()
+            .filter(field -> field.getModifiers().contains(JavaModifier.VOLATILE))
+            .map(field -> field.getFullName() + " is volatile"));
   }
 
   private boolean isForbidden(JavaClass type) {

@@ -13,10 +13,10 @@ import java.util.Map;
  * others are waiting, so a replica that never catches up does not block the others. A replica that
  * stops asking loses its turn or its place after {@link #LEASE_NANOS}.
  *
- * <p>All replicas of a node share one object. Thread-safe; callers pass the time of a common
- * monotonic clock.
+ * <p>All replicas of a node share one object. Callers pass the time of a common
+ * monotonic clock. Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
  */
-public final class CatchUpScheduler {
+public class CatchUpScheduler {
   static final long TURN_NANOS = 5_000_000_000L;
 
   /** Longer than the timeout of a fetch. */
@@ -47,7 +47,7 @@ public final class CatchUpScheduler {
    * @param who identifies the replica; must be the same object each time
    * @return {@code now} if the replica has a turn; otherwise the time to ask again
    */
-  synchronized long opensAt(Object who, long now) {
+  public long opensAt(Object who, long now) {
     holders.values().removeIf(turn -> now - turn.seen() > LEASE_NANOS);
     waiting.values().removeIf(asked -> now - asked > LEASE_NANOS);
     Turn held = holders.remove(who);
@@ -68,7 +68,7 @@ public final class CatchUpScheduler {
   }
 
   /** Ends the turn, or removes the replica from the queue. */
-  synchronized void leave(Object who) {
+  public void leave(Object who) {
     holders.remove(who);
     waiting.remove(who);
   }

@@ -1,5 +1,8 @@
 package io.tidemark.replication;
 
+import java.util.function.IntFunction;
+import java.util.function.LongFunction;
+
 /**
  * Limits the resources that out-of-sync replicas use on a node (KIP-73), so that enough remains for
  * in-sync replicas and clients. All replicas of a node share one object.
@@ -24,15 +27,26 @@ public record Throttle(
   private static final int PROCESSORS_FOR_A_TURN = 2;
 
   /**
+   * A throttle for one thread. Actors use {@code replica.actor.SharedThrottle}.
+   *
    * @param bytesPerSecond limit in each direction; 0 for none
    * @param processors number of the node's processors
    */
   public static Throttle at(long bytesPerSecond, int processors) {
+    return at(bytesPerSecond, processors, TokenBucket::new, CatchUpScheduler::new);
+  }
+
+  /** The same, with the constructors of its parts. */
+  public static Throttle at(
+      long bytesPerSecond,
+      int processors,
+      LongFunction<TokenBucket> bucket,
+      IntFunction<CatchUpScheduler> scheduler) {
     int turns = Math.max(1, Math.min(MAX_TURNS, processors / PROCESSORS_FOR_A_TURN));
     return new Throttle(
-        new TokenBucket(bytesPerSecond),
-        new TokenBucket(bytesPerSecond),
-        new CatchUpScheduler(turns),
-        new CatchUpScheduler(MAX_TURNS));
+        bucket.apply(bytesPerSecond),
+        bucket.apply(bytesPerSecond),
+        scheduler.apply(turns),
+        scheduler.apply(MAX_TURNS));
   }
 }

@@ -5,10 +5,10 @@ package io.tidemark.replication;
  * after they are sent, so the balance can be negative; everything then waits until it is positive
  * again.
  *
- * <p>All replicas of a node share one object. Thread-safe; callers pass the time of a common
- * monotonic clock.
+ * <p>All replicas of a node share one object. Callers pass the time of a common
+ * monotonic clock. Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
  */
-public final class TokenBucket {
+public class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final long bytesPerSecond;
@@ -24,7 +24,7 @@ public final class TokenBucket {
   }
 
   /** Counts bytes that have been sent. */
-  public synchronized void take(long bytes, long now) {
+  public void take(long bytes, long now) {
     if (bytesPerSecond > 0) {
       fill(now);
       tokens -= bytes;
@@ -32,7 +32,7 @@ public final class TokenBucket {
   }
 
   /** When the next bytes may be sent: now or later. */
-  synchronized long opensAt(long now) {
+  public long opensAt(long now) {
     if (bytesPerSecond == 0) {
       return now;
     }

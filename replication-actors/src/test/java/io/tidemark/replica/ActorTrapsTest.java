@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.replica.actor.SharedThrottle;
 import static io.tidemark.replica.ScenarioBatches.batch;
 import static io.tidemark.replica.ScenarioBatches.batchOf;
 import static io.tidemark.replica.ScenarioBatches.stored;
@@ -96,7 +97,7 @@ class ActorTrapsTest {
         new PartitionReplica.Node(
             SELF,
             new ReplicaSettings(1 << 20, 100, 1, 30_000, 200, 20, 1 << 20, 60_000),
-            Throttle.at(0, 2),
+            SharedThrottle.at(0, 2),
             new LogAccess.Place(
                 "test.journal",
                 "akka.persistence.no-snapshot-store",

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import io.tidemark.replica.actor.SharedThrottle;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -88,7 +89,7 @@ final class NodeReplicas {
         new PartitionReplica.Node(
             settings.brokerId(),
             settings.replication(),
-            Throttle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors()),
+            SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors()),
             place(settings.journal()),
             new PeerLookup(new BrokerActors(system), view::image),
             running,

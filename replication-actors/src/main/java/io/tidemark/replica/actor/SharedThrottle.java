@@ -1,0 +1,47 @@
+package io.tidemark.replica.actor;
+
+import io.tidemark.replication.CatchUpScheduler;
+import io.tidemark.replication.Throttle;
+import io.tidemark.replication.TokenBucket;
+
+/** Adds locks to a {@link Throttle}, because the replicas of a node run on several threads. */
+public final class SharedThrottle {
+  private SharedThrottle() {}
+
+  /** A thread-safe {@link Throttle#at(long, int)}. */
+  public static Throttle at(long bytesPerSecond, int processors) {
+    return Throttle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new);
+  }
+
+  private static final class LockedBucket extends TokenBucket {
+    LockedBucket(long bytesPerSecond) {
+      super(bytesPerSecond);
+    }
+
+    @Override
+    public synchronized void take(long bytes, long now) {
+      super.take(bytes, now);
+    }
+
+    @Override
+    public synchronized long opensAt(long now) {
+      return super.opensAt(now);
+    }
+  }
+
+  private static final class LockedScheduler extends CatchUpScheduler {
+    LockedScheduler(int atOnce) {
+      super(atOnce);
+    }
+
+    @Override
+    public synchronized long opensAt(Object who, long now) {
+      return super.opensAt(who, now);
+    }
+
+    @Override
+    public synchronized void leave(Object who) {
+      super.leave(who);
+    }
+  }
+}
