@@ -91,7 +91,7 @@ class TopicCreationTest {
   }
 
   @Test
-  void the_total_size_of_all_topics_is_limited() {
+  void the_partitions_of_all_topics_together_are_limited() {
     for (int topic = 0; topic < 10; topic++) {
       assertEquals(ErrorCode.NONE, error("t" + topic, 1_000, 1, Map.of()));
     }

@@ -38,7 +38,7 @@ class MetadataImageTest {
   }
 
   @Test
-  void a_record_out_of_order_is_rejected() {
+  void a_record_at_a_wrong_offset_or_that_contradicts_the_image_is_rejected() {
     MetadataImage image = fold(registered(1, 100), new TopicCreated("t", TOPIC, Map.of()));
     refused(image, 1, new LeaderStarted(1, 1));
     refused(image, 3, new LeaderStarted(1, 1));

@@ -1,5 +1,7 @@
 package io.tidemark.cli;
 
+import io.tidemark.processes.Polling;
+import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -21,8 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Applications bring another Jackson, as those on Spring Boot do. */
 @Tag("long")
 class OtherJacksonTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
-  private static final long LOOK_MILLIS = 50;
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir private Path dir;
 
@@ -39,12 +39,8 @@ class OtherJacksonTest {
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
 
     try {
-      long until = System.nanoTime() + TIMEOUT_NANOS;
-      while (node.isAlive()
-          && !Files.readString(log).contains(" ready: ")
-          && System.nanoTime() < until) {
-        node.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS);
-      }
+      Polling.await("the node's start", TIMEOUT)
+          .until(() -> read(log), text -> text.contains(" ready: ") || !node.isAlive());
       assertTrue(Files.readString(log).contains(" ready: "), () -> read(log));
     } finally {
       node.destroyForcibly().waitFor();
