@@ -92,7 +92,7 @@ final class AttackCommand implements Callable<Integer> {
 
   private Figures measure(BenchCluster bench) throws Exception {
     TopicDescription before = bench.createTopic(TargetCluster.FORBIDDEN, load.partitions());
-    TargetCluster victim =
+    TargetCluster target =
         new TargetCluster(
             bench.nodes(),
             bench.processes().system().address().protocol(),
@@ -101,16 +101,16 @@ final class AttackCommand implements Callable<Integer> {
             createSandbox(bench));
     List<String> earlierLines = logLines(bench);
     Tally tally = new Tally(load.partitions());
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TargetCluster.FORBIDDEN),
             tally,
-            room,
-            SendSchedule.atRate(room, RECORDS_PER_SECOND, System.nanoTime()),
+            inFlight,
+            SendSchedule.atRate(inFlight, RECORDS_PER_SECOND, System.nanoTime()),
             Writer.Key.NONE);
     Figures figures = new Figures();
-    try (Attacker attacker = new Attacker(victim, seed)) {
+    try (Attacker attacker = new Attacker(target, seed)) {
       bench.progress().report("flooding node " + before.controllerId() + " with seed " + seed);
       attacker.flood(before.controllerId(), hoarders);
       // A new client gets in, although the attacker has closed no connection.

@@ -73,9 +73,9 @@ final class CatchUpCommand implements Callable<Integer> {
     int controller = new Leaderships(bench, TOPIC).arrange(it -> it).controllerId();
     int emptied = Leaderships.other(controller);
 
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     double rate = WRITTEN_MB_PER_SECOND * MB / load.size();
-    Writer writer = writer(bench, tally, room, SendSchedule.atRate(room, rate, System.nanoTime()));
+    Writer writer = writer(bench, tally, inFlight, SendSchedule.atRate(inFlight, rate, System.nanoTime()));
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
     tally.takeLatencies();
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
@@ -124,8 +124,8 @@ final class CatchUpCommand implements Callable<Integer> {
 
   private void fill(BenchCluster bench, Tally tally) throws Exception {
     long records = (long) (gib * GIB / load.size());
-    InFlightLimit room = load.room(1);
-    Writer writer = writer(bench, tally, room, SendSchedule.closedLoop(room));
+    InFlightLimit inFlight = load.inFlightLimit(1);
+    Writer writer = writer(bench, tally, inFlight, SendSchedule.closedLoop(inFlight));
     while (tally.acknowledged() < records && tally.failed() == 0) {
       bench.progress().show("filling", tally.acknowledged(), records);
       bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50));
@@ -133,8 +133,8 @@ final class CatchUpCommand implements Callable<Integer> {
     await(writer.stop());
   }
 
-  private Writer writer(BenchCluster bench, Tally tally, InFlightLimit room, SendSchedule pace)
+  private Writer writer(BenchCluster bench, Tally tally, InFlightLimit inFlight, SendSchedule pace)
       throws Exception {
-    return new Writer(load.target(bench.client(), TOPIC), tally, room, pace, Writer.Key.NONE);
+    return new Writer(load.target(bench.client(), TOPIC), tally, inFlight, pace, Writer.Key.NONE);
   }
 }

@@ -147,17 +147,17 @@ final class CostCommand implements Callable<Integer> {
      */
     void turn(int pair) throws Exception {
       Tally tally = new Tally(load.partitions());
-      InFlightLimit room =
+      InFlightLimit inFlight =
           commits && isEarly(pair)
               ? new InFlightLimit(64L * load.size(), load.size())
-              : load.room(1);
+              : load.inFlightLimit(1);
       var settings = load.settings(bench.client()).withTransactionalId(commits ? "bench" : "");
       Writer writer =
           new Writer(
               new Writer.Target(Producer.create(settings), TOPIC, load.size(), commitNanos(pair)),
               tally,
-              room,
-              SendSchedule.closedLoop(room),
+              inFlight,
+              SendSchedule.closedLoop(inFlight),
               Writer.Key.NONE);
       bench.pauseUntil(System.nanoTime() + RAMP_NANOS);
       tally.takeLatencies();

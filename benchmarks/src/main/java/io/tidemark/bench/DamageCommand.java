@@ -84,13 +84,13 @@ final class DamageCommand implements Callable<Integer> {
     TopicDescription topic = bench.createTopic(TOPIC, load.partitions());
     NumberedTally tally = new NumberedTally(load.partitions(), System.nanoTime());
     List<CompletionStage<Done>> readers = readAlong(bench);
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             tally,
-            room,
-            SendSchedule.atRate(room, rate, System.nanoTime()),
+            inFlight,
+            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
             Writer.Key.NUMBER);
     double[] repairs = damage(bench, topic);
     await(writer.stop());

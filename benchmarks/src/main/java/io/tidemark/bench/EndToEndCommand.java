@@ -78,15 +78,15 @@ final class EndToEndCommand implements Callable<Integer> {
             : bench.client();
     List<CompletionStage<Done>> streams = readAlong(client, system, read);
     Tally written = new Tally(load.partitions());
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
             load.target(client, TOPIC),
             written,
-            room,
+            inFlight,
             rate == 0
-                ? SendSchedule.closedLoop(room)
-                : SendSchedule.atRate(room, rate, System.nanoTime()),
+                ? SendSchedule.closedLoop(inFlight)
+                : SendSchedule.atRate(inFlight, rate, System.nanoTime()),
             Writer.Key.TIME);
     Window window = Window.measure(bench, read, time.warmup(), time.seconds());
     await(writer.stop());

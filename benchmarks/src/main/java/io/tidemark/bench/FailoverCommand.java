@@ -119,13 +119,13 @@ final class FailoverCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     NumberedTally tally = new NumberedTally(load.partitions(), System.nanoTime());
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             tally,
-            room,
-            SendSchedule.atRate(room, rate, System.nanoTime()),
+            inFlight,
+            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
             Writer.Key.NUMBER);
     bench.progress().report("warming up for " + warmup + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));

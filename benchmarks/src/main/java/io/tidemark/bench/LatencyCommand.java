@@ -51,13 +51,13 @@ final class LatencyCommand implements Callable<Integer> {
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     Tally tally = new Tally(load.partitions());
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             tally,
-            room,
-            SendSchedule.atRate(room, rate, System.nanoTime()),
+            inFlight,
+            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
             Writer.Key.NONE);
     Window window = Window.measure(bench, tally, time.warmup(), time.seconds());
     await(writer.stop());

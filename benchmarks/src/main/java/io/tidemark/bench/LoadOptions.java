@@ -114,7 +114,7 @@ final class LoadOptions {
   }
 
   /** Room for one of so many writers. */
-  InFlightLimit room(int writers) {
+  InFlightLimit inFlightLimit(int writers) {
     return new InFlightLimit(MEMORY / writers, size);
   }
 }

@@ -156,13 +156,13 @@ final class ReadCommand implements Callable<Integer> {
 
   private Tally write(BenchCluster bench) throws Exception {
     Tally written = new Tally(load.partitions());
-    InFlightLimit room = load.room(1);
+    InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
             load.target(bench.client(), TOPIC),
             written,
-            room,
-            SendSchedule.closedLoop(room),
+            inFlight,
+            SendSchedule.closedLoop(inFlight),
             Writer.Key.NONE);
     while (written.acknowledged() < records() && written.failed() == 0) {
       bench.progress().show("backlog", (int) (100 * written.acknowledged() / records()), 100);

@@ -18,9 +18,9 @@ interface SendSchedule {
   long await(long number) throws InterruptedException;
 
   /** As soon as there is room: a closed loop. */
-  static SendSchedule closedLoop(InFlightLimit room) {
+  static SendSchedule closedLoop(InFlightLimit inFlight) {
     return number -> {
-      room.await();
+      inFlight.await();
       return System.nanoTime();
     };
   }
@@ -29,7 +29,7 @@ interface SendSchedule {
    * At its own time, whatever became of those before it: an open loop. What is sent late because
    * others were slow has waited since its own time.
    */
-  static SendSchedule atRate(InFlightLimit room, double perSecond, long start) {
+  static SendSchedule atRate(InFlightLimit inFlight, double perSecond, long start) {
     return number -> {
       long intended = intendedAt(start, perSecond, number);
       for (long left; (left = intended - System.nanoTime()) > 0; ) {
@@ -38,7 +38,7 @@ interface SendSchedule {
           throw new InterruptedException();
         }
       }
-      return room.take() ? intended : SKIPPED;
+      return inFlight.take() ? intended : SKIPPED;
     };
   }
 

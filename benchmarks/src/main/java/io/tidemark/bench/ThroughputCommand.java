@@ -66,14 +66,14 @@ final class ThroughputCommand implements Callable<Integer> {
     for (int i = 0; i < producers; i++) {
       var settings =
           load.settings(bench.client()).withTransactionalId(commitMs == 0 ? "" : "bench-" + i);
-      InFlightLimit room = load.room(producers);
+      InFlightLimit inFlight = load.inFlightLimit(producers);
       writers.add(
           new Writer(
               new Writer.Target(
                   Producer.create(settings), TOPIC, load.size(), commitMs * 1_000_000L),
               tally,
-              room,
-              SendSchedule.closedLoop(room),
+              inFlight,
+              SendSchedule.closedLoop(inFlight),
               Writer.Key.NONE));
     }
     Window window = Window.measure(bench, tally, time.warmup(), time.seconds());

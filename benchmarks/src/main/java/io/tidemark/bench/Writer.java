@@ -34,7 +34,7 @@ final class Writer {
 
   private final Target target;
   private final Tally tally;
-  private final InFlightLimit room;
+  private final InFlightLimit inFlight;
   private final SendSchedule pace;
   private final Key key;
   private final byte[] random;
@@ -45,10 +45,10 @@ final class Writer {
   private CompletableFuture<Void> body = new CompletableFuture<>();
   private long commitAt = System.nanoTime();
 
-  Writer(Target target, Tally tally, InFlightLimit room, SendSchedule pace, Key key) {
+  Writer(Target target, Tally tally, InFlightLimit inFlight, SendSchedule pace, Key key) {
     this.target = target;
     this.tally = tally;
-    this.room = room;
+    this.inFlight = inFlight;
     this.pace = pace;
     this.key = key;
     this.random = new byte[RANDOM_BYTES + target.size()];
@@ -121,7 +121,7 @@ final class Writer {
 
     @Override
     public void onCompletion(RecordMetadata written, Throwable failure) {
-      room.give();
+      inFlight.give();
       if (failure == null) {
         tally.acknowledged(written.partition(), since, System.nanoTime());
       } else {

@@ -75,15 +75,15 @@ class MeasuringTest {
 
   @Test
   void an_open_loop_skips_records_when_the_buffer_is_full() throws Exception {
-    InFlightLimit room = new InFlightLimit(400, 100);
-    SendSchedule pace = SendSchedule.atRate(room, 1_000, System.nanoTime());
+    InFlightLimit inFlight = new InFlightLimit(400, 100);
+    SendSchedule pace = SendSchedule.atRate(inFlight, 1_000, System.nanoTime());
 
     assertTrue(pace.await(0) != SendSchedule.SKIPPED);
     assertTrue(pace.await(0) != SendSchedule.SKIPPED);
     assertEquals(SendSchedule.SKIPPED, pace.await(0));
-    room.give();
+    inFlight.give();
     assertTrue(pace.await(0) != SendSchedule.SKIPPED);
-    assertFalse(room.take());
+    assertFalse(inFlight.take());
   }
 
   @Test

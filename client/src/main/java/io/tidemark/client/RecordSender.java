@@ -82,7 +82,7 @@ final class RecordSender<K, V> {
       if (!memory.tryReserve(outgoing.bytes)) {
         return bufferFullFailure(record, outgoing.bytes);
       }
-      return hand(record, outgoing, transaction);
+      return enqueue(record, outgoing, transaction);
     } catch (RuntimeException e) {
       return e;
     }
@@ -110,7 +110,7 @@ final class RecordSender<K, V> {
             granted -> {
               RuntimeException refusal =
                   granted
-                      ? hand(record, outgoing, transaction)
+                      ? enqueue(record, outgoing, transaction)
                       : bufferFullFailure(record, outgoing.bytes);
               if (refusal == null) {
                 result.complete(written);
@@ -135,7 +135,7 @@ final class RecordSender<K, V> {
   }
 
   /** Passes the record to its topic's actor, which will complete it. Returns null then. */
-  private @Nullable RuntimeException hand(
+  private @Nullable RuntimeException enqueue(
       ProducerRecord<K, V> record, OutgoingRecord outgoing, @Nullable OpenTransaction transaction) {
     try {
       if (transaction != null) {

@@ -76,7 +76,7 @@ final class Demo {
   private TidemarkClient client;
   private DemoLedger ledger;
   private long rejected;
-  private DemoWatchMode audience;
+  private DemoWatchMode watchMode;
 
   Demo(Plan plan, Path dir) throws IOException {
     this.plan = plan;
@@ -117,7 +117,7 @@ final class Demo {
         client.createTopic(TOPIC, plan.partitions(), REPLICAS, Map.of("min-insync-replicas", "2")));
     TopicDescription before = cluster.awaitInSync("topic ready", TOPIC);
     if (plan.watch()) {
-      audience = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
+      watchMode = new DemoWatchMode(nodes.httpOf(victim() == 2 ? 3 : 2), progress);
     }
     send(records);
     int killedBroker = killed.get(1, TimeUnit.MINUTES);
@@ -137,7 +137,7 @@ final class Demo {
     check.run(progress);
     progress.end();
     if (plan.watch()) {
-      audience.linger();
+      watchMode.linger();
     }
     return result(before, after, check, killedBroker, restored);
   }
@@ -248,7 +248,7 @@ final class Demo {
       Producer<ByteBuffer, byte[]> producer, byte[] value, Semaphore room, int records)
       throws InterruptedException {
     if (plan.watch()) {
-      audience.pace(ledger.sent(), records);
+      watchMode.pace(ledger.sent(), records);
     }
     int cost = Math.min(value.length + 100, MAX_WAITING_BYTES);
     while (!room.tryAcquire(cost, POLL_MILLIS, TimeUnit.MILLISECONDS)) {

@@ -37,7 +37,7 @@ public final class Attacker implements AutoCloseable {
 
   private record Slow(HostileSocket socket, ByteBuffer unsent) {}
 
-  private final TargetCluster victim;
+  private final TargetCluster target;
   private final Random random;
   private final ExtremeRequests requests;
   private final LeakCounter leaks = new LeakCounter();
@@ -53,13 +53,13 @@ public final class Attacker implements AutoCloseable {
   private final Map<Integer, HostileSocket> sessions = new HashMap<>();
   private long connections;
 
-  public Attacker(TargetCluster victim, long seed) throws IOException, GeneralSecurityException {
-    this.victim = victim;
+  public Attacker(TargetCluster target, long seed) throws IOException, GeneralSecurityException {
+    this.target = target;
     this.random = new Random(seed);
-    this.requests = new ExtremeRequests(random, victim);
+    this.requests = new ExtremeRequests(random, target);
     this.tls =
-        victim.security().mode() == ClusterSecurity.Mode.TLS
-            ? victim.security().tlsOf(ClusterSecurity.GUEST)
+        target.security().mode() == ClusterSecurity.Mode.TLS
+            ? target.security().tlsOf(ClusterSecurity.GUEST)
             : null;
     share(15, this::toAnyPort);
     share(20, node -> toAnyPort(node).send(randomFrame()));
@@ -108,11 +108,11 @@ public final class Attacker implements AutoCloseable {
   }
 
   private int anyNode() {
-    return 1 + random.nextInt(victim.nodes().count());
+    return 1 + random.nextInt(target.nodes().count());
   }
 
   private HostileSocket toAnyPort(int node) throws IOException {
-    List<Integer> ports = victim.portsOf(node);
+    List<Integer> ports = target.portsOf(node);
     return connect(ports.get(random.nextInt(ports.size())));
   }
 
@@ -127,10 +127,10 @@ public final class Attacker implements AutoCloseable {
 
   /** Always with the user's credentials, whatever name it claims. */
   private HostileSocket greet(int node, Port port, String name) throws IOException {
-    HostileSocket socket = connect(victim.nodes().portOf(node, port));
+    HostileSocket socket = connect(target.nodes().portOf(node, port));
     if (tls == null) {
       socket.greet(
-          HostileSocket.hello(port, name), victim.security().secretOf(ClusterSecurity.GUEST));
+          HostileSocket.hello(port, name), target.security().secretOf(ClusterSecurity.GUEST));
     } else {
       socket.greet(HostileSocket.hello(port, name), tls);
     }
@@ -185,25 +185,25 @@ public final class Attacker implements AutoCloseable {
   /** Claims the address of a real node, or one on the host of its own certificate. */
   private void impersonateNode(int node) throws IOException {
     String claimed =
-        victim.addressOf(anyNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
+        target.addressOf(anyNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
     HostileSocket socket = greet(node, random.nextBoolean() ? Port.DATA : Port.LIVENESS, claimed);
     leaks.collect(socket, true);
     socket.send(
         HostileSocket.frame(
             HostileSocket.REF,
-            UTF_8.encode(victim.addressOf(node) + "/system/tidemark/controller")));
+            UTF_8.encode(target.addressOf(node) + "/system/tidemark/controller")));
     socket.send(requests.next());
   }
 
   private void replay(int node) throws IOException {
-    HostileSocket socket = connect(victim.nodes().portOf(node, Port.CLIENT));
+    HostileSocket socket = connect(target.nodes().portOf(node, Port.CLIENT));
     leaks.collect(socket, true);
     socket.send(session(node).recorded());
   }
 
   /** Asks for forbidden records as a reader and as a follower, and for its own in the same way. */
   private void steal(int node) throws IOException {
-    PartitionId forbidden = new PartitionId(victim.forbidden(), 0);
+    PartitionId forbidden = new PartitionId(target.forbidden(), 0);
     for (FetchRequest fetch :
         List.of(
             FetchRequest.reader(forbidden, -1, 0, 0, 1),
@@ -223,7 +223,7 @@ public final class Attacker implements AutoCloseable {
   }
 
   private PartitionId filled() {
-    return new PartitionId(victim.sandbox(), TargetCluster.FILLED_PARTITION);
+    return new PartitionId(target.sandbox(), TargetCluster.FILLED_PARTITION);
   }
 
   public LeakCounter leaks() {

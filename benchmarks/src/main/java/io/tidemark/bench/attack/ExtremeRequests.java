@@ -38,11 +38,11 @@ final class ExtremeRequests {
       List.of("", TargetCluster.FORBIDDEN, TopicName.GROUPS, "*", "../%s\n\0", "x".repeat(3_000));
 
   private final Random random;
-  private final TargetCluster victim;
+  private final TargetCluster target;
 
-  ExtremeRequests(Random random, TargetCluster victim) {
+  ExtremeRequests(Random random, TargetCluster target) {
     this.random = random;
-    this.victim = victim;
+    this.target = target;
   }
 
   /** A frame for the client port. */
@@ -130,8 +130,8 @@ final class ExtremeRequests {
       case "String" -> isExtreme ? oneOf(TEXTS) : TargetCluster.SANDBOX;
       case "UUID" ->
           isExtreme
-              ? oneOf(List.of(victim.forbidden(), PartitionId.METADATA.topicId(), new UUID(-1, -1)))
-              : victim.sandbox();
+              ? oneOf(List.of(target.forbidden(), PartitionId.METADATA.topicId(), new UUID(-1, -1)))
+              : target.sandbox();
       case "ByteBuffer" ->
           random.nextInt(5) == 0 ? ByteBuffer.allocate(random.nextInt(100)) : batch(number);
       default -> null;

@@ -59,14 +59,14 @@ final class ClusterChoice {
   }
 
   /** The voters to ask whether they are in a cluster. */
-  List<String> toAsk(JoinState situation) {
-    if (situation.leader() == null) {
+  List<String> toAsk(JoinState joinState) {
+    if (joinState.leader() == null) {
       return List.of();
     }
-    if (!situation.leader().equals(self)) {
-      return List.of(situation.leader());
+    if (!joinState.leader().equals(self)) {
+      return List.of(joinState.leader());
     }
-    return situation.joined()
+    return joinState.joined()
         ? List.of()
         : voters.stream().filter(voter -> !voter.equals(self)).toList();
   }
@@ -75,27 +75,27 @@ final class ClusterChoice {
     answers.put(address, new Answer(joined, oldest, now));
   }
 
-  Decision decide(JoinState situation, long now) {
-    if (situation.leader() == null) {
+  Decision decide(JoinState joinState, long now) {
+    if (joinState.leader() == null) {
       leader = null;
       return WAIT;
     }
-    if (!situation.leader().equals(leader)) {
-      leader = situation.leader();
+    if (!joinState.leader().equals(leader)) {
+      leader = joinState.leader();
       probingSince = now;
       strayedSince = -1;
       answers.clear();
     }
     answers.values().removeIf(answer -> now - answer.at() > FRESH_NANOS);
-    if (situation.joined()) {
-      return checkCluster(situation, now);
+    if (joinState.joined()) {
+      return checkCluster(joinState, now);
     }
     strayedSince = -1;
     if (!leader.equals(self)) {
       Answer answer = answers.get(leader);
       return answer != null && answer.joined() ? new Decision.Join(leader) : WAIT;
     }
-    return situation.registered() ? lead(now) : WAIT;
+    return joinState.registered() ? lead(now) : WAIT;
   }
 
   private Decision lead(long now) {
@@ -110,13 +110,13 @@ final class ClusterChoice {
     return free == voters.size() || waitedLong ? new Decision.Form() : WAIT;
   }
 
-  private Decision checkCluster(JoinState situation, long now) {
+  private Decision checkCluster(JoinState joinState, long now) {
     Answer answer = leader.equals(self) ? null : answers.get(leader);
     boolean differs =
         answer != null
             && answer.joined()
             && answer.oldest() != null
-            && !answer.oldest().equals(situation.oldest());
+            && !answer.oldest().equals(joinState.oldest());
     if (answer != null && !differs) {
       strayedSince = -1;
     } else if (differs && strayedSince < 0) {

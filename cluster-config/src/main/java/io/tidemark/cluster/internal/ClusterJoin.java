@@ -109,9 +109,9 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    JoinState situation =
+    JoinState joinState =
         new JoinState(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
-    Decision decision = choice.decide(situation, now());
+    Decision decision = choice.decide(joinState, now());
     if (decision instanceof Decision.Form) {
       getContext().getLog().debug("{} forms the Akka cluster", self);
       join(self);
@@ -126,8 +126,8 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
       node.restartNode().run();
       return Behaviors.stopped();
     }
-    choice.toAsk(situation).forEach(this::ask);
-    timers.startSingleTimer(tick, situation.joined() ? MEMBERS_TICK : TICK);
+    choice.toAsk(joinState).forEach(this::ask);
+    timers.startSingleTimer(tick, joinState.joined() ? MEMBERS_TICK : TICK);
     return this;
   }
 

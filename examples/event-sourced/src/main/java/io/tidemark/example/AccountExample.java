@@ -36,7 +36,7 @@ public final class AccountExample {
    * @param after the balance that it left
    * @param events those that are still in the journal
    */
-  record Visit(long before, long after, List<EventEnvelope> events) {}
+  record RunResult(long before, long after, List<EventEnvelope> events) {}
 
   private static final class StoppedException extends Exception {
     private static final long serialVersionUID = 1;
@@ -54,17 +54,17 @@ public final class AccountExample {
       System.exit(2);
     }
     try {
-      show(visit(in(args[0]), 150));
+      show(runOnce(in(args[0]), 150));
     } catch (StorageException | StoppedException e) {
       System.err.println("account: " + e.getMessage());
       System.exit(1);
     }
   }
 
-  private static void show(Visit visit) {
-    System.out.println("balance before " + visit.before() + ", after " + visit.after());
+  private static void show(RunResult result) {
+    System.out.println("balance before " + result.before() + ", after " + result.after());
     System.out.println("events in the journal, after the older ones were deleted:");
-    visit.events().forEach(it -> System.out.println(it.sequenceNr() + " " + it.event()));
+    result.events().forEach(it -> System.out.println(it.sequenceNr() + " " + it.event()));
   }
 
   /** The application's settings with this directory. */
@@ -74,7 +74,7 @@ public final class AccountExample {
   }
 
   /** Starts the application, deposits 10 cents several times, withdraws 1, and ends it. */
-  static Visit visit(Config config, int deposits) throws Exception {
+  static RunResult runOnce(Config config, int deposits) throws Exception {
     ActorSystem<Account.Command> account =
         ActorSystem.create(Behaviors.setup(AccountExample::open), "bank", config);
     try {
@@ -85,7 +85,7 @@ public final class AccountExample {
         ask(account, replyTo -> new Account.Deposit(10, replyTo));
       }
       long after = ask(account, replyTo -> new Account.Withdraw(1, replyTo));
-      return new Visit(before, after, events(account));
+      return new RunResult(before, after, events(account));
     } finally {
       account.terminate();
       account.getWhenTerminated().toCompletableFuture().get();

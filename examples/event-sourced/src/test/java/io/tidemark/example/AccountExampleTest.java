@@ -9,7 +9,7 @@ import akka.persistence.query.javadsl.CurrentEventsByTagQuery;
 import akka.persistence.query.javadsl.EventsByTagQuery;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.example.AccountExample.Visit;
+import io.tidemark.example.AccountExample.RunResult;
 import io.tidemark.storage.SegmentReadJournal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ class AccountExampleTest {
 
   @Test
   void the_balance_survives_restarts_and_deleted_events_leave_the_disk() throws Exception {
-    Visit first = AccountExample.visit(config(), DEPOSITS);
+    RunResult first = AccountExample.runOnce(config(), DEPOSITS);
 
     assertEquals(0, first.before());
     assertEquals(DEPOSITS * 10 - 1, first.after());
@@ -53,7 +53,7 @@ class AccountExampleTest {
     assertFalse(segments.contains("0000000000000000001.seg"), segments::toString);
     assertTrue(segments.size() > 1, segments::toString);
 
-    Visit second = AccountExample.visit(config(), 3);
+    RunResult second = AccountExample.runOnce(config(), 3);
 
     assertEquals(first.after(), second.before());
     assertEquals(first.after() + 29, second.after());
