@@ -1,5 +1,7 @@
 package io.tidemark.replica;
 
+import io.tidemark.protocol.DescribeProducersResponse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -172,5 +174,14 @@ class LeadershipCheckTest {
   void a_confirmed_leader_reports_its_log_end_to_a_reader() {
     assertEquals(1, readBeyondTheEnd(1).diverging().endOffset());
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, readBeyondTheEnd(-1).error());
+  }
+
+  @Test
+  void a_leader_fails_on_a_kind_of_response_that_it_never_asks_for() {
+    var unknown = new DescribeProducersResponse(ErrorCode.NONE, List.of());
+
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> scenario.replica(A).core.on(new ReplicaInput.Answered(1, unknown), 0));
   }
 }
