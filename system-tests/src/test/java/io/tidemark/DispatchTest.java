@@ -1,6 +1,5 @@
 package io.tidemark;
 
-import io.tidemark.protocol.ForwardedRequest;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.protocol.ForwardedRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

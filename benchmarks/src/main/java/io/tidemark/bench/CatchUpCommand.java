@@ -75,7 +75,8 @@ final class CatchUpCommand implements Callable<Integer> {
 
     InFlightLimit inFlight = load.inFlightLimit(1);
     double rate = WRITTEN_MB_PER_SECOND * MB / load.size();
-    Writer writer = writer(bench, tally, inFlight, SendSchedule.atRate(inFlight, rate, System.nanoTime()));
+    Writer writer =
+        writer(bench, tally, inFlight, SendSchedule.atRate(inFlight, rate, System.nanoTime()));
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
     tally.takeLatencies();
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));

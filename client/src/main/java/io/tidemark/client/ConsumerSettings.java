@@ -62,7 +62,8 @@ public final class ConsumerSettings<K, V> {
     this.listener = listener;
     this.checked = new ConsumerConfig(config);
     this.offsetReset = OffsetReset.valueOf(checked.offsetReset().toUpperCase(Locale.ROOT));
-    this.badRecords = BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
+    this.badRecords =
+        BadRecords.valueOf(checked.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
   /** Reads {@code tidemark.consumer} from the configuration of the client's actor system. */

@@ -106,7 +106,8 @@ public record Transactions(
         aborted);
   }
 
-  private Transactions end(TransactionMarker marker, long offset, long highWatermark, int maxProducers) {
+  private Transactions end(
+      TransactionMarker marker, long offset, long highWatermark, int maxProducers) {
     long id = marker.producerId();
     int committed = BinarySearch.first(recent, each -> each.offset() >= highWatermark);
     List<Ended> kept = new ArrayList<>(recent.subList(committed, recent.size()));

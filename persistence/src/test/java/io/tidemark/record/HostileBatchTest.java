@@ -21,7 +21,8 @@ class HostileBatchTest {
 
   @ParameterizedTest
   @EnumSource
-  void a_record_count_beyond_the_payload_is_rejected_before_anything_is_allocated(Compression compression) {
+  void a_record_count_beyond_the_payload_is_rejected_before_anything_is_allocated(
+      Compression compression) {
     ByteBuffer bytes = Batches.batch(compression, "a");
     bytes.putInt(BatchLayout.RECORD_COUNT, Integer.MAX_VALUE);
     bytes.putInt(BatchLayout.LAST_OFFSET_DELTA, Integer.MAX_VALUE);
@@ -74,7 +75,8 @@ class HostileBatchTest {
   }
 
   @Test
-  void a_snappy_block_that_declares_more_than_it_can_hold_is_rejected_before_anything_is_allocated() {
+  void
+      a_snappy_block_that_declares_more_than_it_can_hold_is_rejected_before_anything_is_allocated() {
     byte[] twoMillion = {(byte) 0x80, (byte) 0x89, 0x7a, 0, 'a'};
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(Compression.SNAPPY, 1, twoMillion), 0);

@@ -13,7 +13,9 @@ public final class TopicName {
   /** The internal topic of transactions. */
   public static final String TRANSACTIONS = "__transaction_state";
 
-  /** The topics of all kinds of coordinators. A broker creates each one when a client asks for it. */
+  /**
+   * The topics of all kinds of coordinators. A broker creates each one when a client asks for it.
+   */
   public static final Set<String> INTERNAL = Set.of(GROUPS, TRANSACTIONS);
 
   private TopicName() {}

@@ -1,17 +1,17 @@
 package io.tidemark.replica;
 
-import io.tidemark.protocol.FetchResponse;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
-import io.tidemark.protocol.ForwardedRequest;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.DescribeProducersRequest;
 import io.tidemark.protocol.DescribeProducersResponse;
 import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.ForwardedRequest;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;

@@ -13,8 +13,8 @@ import java.util.Map;
  * others are waiting, so a replica that never catches up does not block the others. A replica that
  * stops asking loses its turn or its place after {@link #LEASE_NANOS}.
  *
- * <p>All replicas of a node share one object. Callers pass the time of a common
- * monotonic clock. Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
+ * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
  */
 public class CatchUpScheduler {
   static final long TURN_NANOS = 5_000_000_000L;

@@ -5,8 +5,8 @@ package io.tidemark.replication;
  * after they are sent, so the balance can be negative; everything then waits until it is positive
  * again.
  *
- * <p>All replicas of a node share one object. Callers pass the time of a common
- * monotonic clock. Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
+ * <p>All replicas of a node share one object. Callers pass the time of a common monotonic clock.
+ * Not thread-safe: for actors, {@code replica.actor.SharedThrottle} adds the lock.
  */
 public class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;

@@ -1,6 +1,5 @@
 package io.tidemark.replica;
 
-import io.tidemark.replica.actor.SharedThrottle;
 import static io.tidemark.replica.ScenarioBatches.batch;
 import static io.tidemark.replica.ScenarioBatches.batchOf;
 import static io.tidemark.replica.ScenarioBatches.stored;
@@ -30,9 +29,9 @@ import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.ReplicaNotice;
+import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
 import io.tidemark.replication.ReplicaSettings;
-import io.tidemark.replication.Throttle;
 import io.tidemark.security.Authorizer;
 import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerMessage;

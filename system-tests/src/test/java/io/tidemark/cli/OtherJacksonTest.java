@@ -1,16 +1,16 @@
 package io.tidemark.cli;
 
-import io.tidemark.processes.Polling;
-import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.processes.ForkedJava;
+import io.tidemark.processes.Polling;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;

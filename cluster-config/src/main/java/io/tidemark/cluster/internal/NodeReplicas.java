@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal;
 
-import io.tidemark.replica.actor.SharedThrottle;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -11,8 +10,8 @@ import io.tidemark.quorum.QuorumMember;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
-import io.tidemark.replication.Throttle;
 import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
