@@ -44,7 +44,6 @@ class ArchitectureTest {
           Map.entry("log.StoppedLogStates", "hands the actors' last states to the storage"),
           Map.entry("log.JournalSpace", "deletes the events that the log's actor does not need"),
           Map.entry("log.LogSerializer", "Akka's serializer of log events"),
-          Map.entry("log.LogErasure", "asks the journal's and the snapshot store's actors"),
           Map.entry("log.PartitionLog", "the actor that writes the log"),
           Map.entry("log.SnapshotRetry", "asks the snapshot store's actor"));
 

@@ -25,14 +25,12 @@ import io.tidemark.journal.metrics.StorageCounters;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.log.EntrySource;
-import io.tidemark.log.LogState;
 import io.tidemark.log.StoppedLogStates;
 import io.tidemark.settings.SettingNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -61,9 +59,8 @@ public final class Storage implements Extension {
     public Storage createExtension(ExtendedActorSystem system) {
       Config config = system.settings().config();
       StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
-      Storage storage = new Storage(settings(config), counters);
-      StoppedLogStates lastStates = StoppedLogStates.get(system);
-      system.registerOnTermination(() -> storage.close(lastStates.all()));
+      Storage storage = new Storage(settings(config), counters, StoppedLogStates.get(system));
+      system.registerOnTermination(storage::close);
       return storage;
     }
   }
@@ -74,6 +71,8 @@ public final class Storage implements Extension {
   private final SegmentLogs logs;
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
+  private final StoppedLogStates states;
+  private final Trash trash;
   private final WriteBuffers buffers;
   private final ConcurrentMap<String, JournalWriters> writers = new ConcurrentHashMap<>();
   private final StorageThreads threads = StorageThreads.start();
@@ -83,7 +82,8 @@ public final class Storage implements Extension {
   private final Scrub scrub;
   private volatile DamageListener damages = (id, damage) -> {};
 
-  private Storage(StorageSettings settings, StorageCounters counters) {
+  private Storage(StorageSettings settings, StorageCounters counters, StoppedLogStates states) {
+    this.states = states;
     this.settings = settings;
     this.counters = counters;
     this.directory = StorageDirectory.open(settings.directory(), settings.brokerId());
@@ -95,6 +95,7 @@ public final class Storage implements Extension {
           new SegmentLogs(
               directory.journal(), settings.segments(), settings.openFiles(), counters, background);
       this.snapshots = new SnapshotFiles(directory.snapshots());
+      this.trash = new Trash(directory.path(), deletions);
       this.space = new DiskSpace(directory.path(), settings.minFreeBytes(), background);
     } catch (IOException e) {
       threads.shutdown();
@@ -195,6 +196,22 @@ public final class Storage implements Extension {
    */
   public void quarantineLog(String persistenceId) throws IOException {
     quarantine.take(logs.log(persistenceId));
+    forget(persistenceId);
+  }
+
+  /**
+   * Deletes a log with its snapshots and folders, after its actor has stopped. The disk space
+   * returns in the background. Blocks on the disk.
+   */
+  public void deleteLog(String persistenceId) throws IOException {
+    // Snapshots go first: without their log they could be mistaken for those of a new one.
+    trash.take(directory.snapshots().resolve(FolderNames.encode(persistenceId)));
+    logs.remove(persistenceId, () -> trash.take(logs.folder(persistenceId)));
+    forget(persistenceId);
+  }
+
+  private void forget(String persistenceId) {
+    states.forget(persistenceId);
     for (JournalWriters each : writers.values()) {
       each.all().forEach(it -> it.run(Executors.callable(it.commit()::retireAhead)));
     }
@@ -262,10 +279,7 @@ public final class Storage implements Extension {
     writers.values().forEach(it -> it.all().forEach(writer -> writer.expireHeld(now)));
   }
 
-  /**
-   * @param lastStates the last states of the replicated logs
-   */
-  private void close(Map<String, LogState> lastStates) {
+  private void close() {
     boolean clean = false;
     scrub.stop();
     try {
@@ -277,7 +291,7 @@ public final class Storage implements Extension {
         logs.openAll();
       }
       clean = logs.close();
-      new LogStates(logs, snapshots).save(lastStates);
+      new LogStates(logs, snapshots).save(states.all());
       for (JournalWriters each : writers.values()) {
         each.closeAhead(clean);
       }

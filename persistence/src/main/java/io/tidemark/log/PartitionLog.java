@@ -43,20 +43,12 @@ public final class PartitionLog
   public record Persist(LogEvent event) implements Command {}
 
   /**
-   * Empties the log, so that it starts again at offset 0, and frees its disk space. Sends {@link
-   * Erased} when that is done. If it fails, the actor stops.
-   */
-  public record Erase() implements Command {}
-
-  /**
    * Retries a snapshot that could not be stored. Without a snapshot no event can be deleted, so a
    * full disk would stay full.
    */
   private record RetrySnapshot() implements Command {}
 
   private record SnapshotRetried(LogState state, Throwable failure) implements Command {}
-
-  private record ErasureEnded(Throwable failure) implements Command {}
 
   /** Stops the actor after the write that may be in flight. */
   public record Stop() implements Command {}
@@ -74,9 +66,6 @@ public final class PartitionLog
 
   /** The event is as durable as the flush policy guarantees, and {@code state} includes it. */
   public record Persisted(LogState state) implements Notice {}
-
-  /** All of the log's records are deleted from the disk. */
-  public record Erased() implements Notice {}
 
   /**
    * Maximum number of bytes between two snapshots, and so in a recovery. Logs above one TiB have
@@ -98,7 +87,6 @@ public final class PartitionLog
   private final JournalSpace space;
   private boolean secondSnapshotDue;
   private boolean savingAgain;
-  private boolean erasing;
 
   private PartitionLog(
       ActorContext<Command> context,
@@ -174,24 +162,12 @@ public final class PartitionLog
                   : Effect().none();
             })
         .onCommand(
-            Erase.class,
-            command -> {
-              erasing = true;
-              return Effect().persist(new LogRestarted(0));
-            })
-        .onCommand(
             RetrySnapshot.class,
             command -> Effect().none().thenRun((LogState state) -> retrySnapshot(state)))
         .onCommand(
             SnapshotRetried.class,
             command ->
                 Effect().none().thenRun(() -> snapshotRetried(command.state(), command.failure())))
-        .onCommand(
-            ErasureEnded.class,
-            command ->
-                command.failure() == null
-                    ? Effect().none().thenRun(() -> owner.tell(new Erased()))
-                    : Effect().stop())
         .onCommand(Stop.class, command -> Effect().stop())
         .build();
   }
@@ -220,14 +196,12 @@ public final class PartitionLog
           "log of [%s] has only %d of %d events, because deleted events were needed to recover; the broker restores it as soon as another replica is in sync"
               .formatted(persistenceId().id(), state.sequenceNr(), last));
     }
-    StoppedLogStates.get(context.getSystem()).started(persistenceId().id());
+    StoppedLogStates.get(context.getSystem()).forget(persistenceId().id());
     owner.tell(new Recovered(state));
   }
 
   private void stopped(LogState state) {
-    if (!erasing) {
-      StoppedLogStates.get(context.getSystem()).stopped(persistenceId().id(), state);
-    }
+    StoppedLogStates.get(context.getSystem()).stopped(persistenceId().id(), state);
   }
 
   private static final class MissingEvents extends IllegalStateException implements LogDamage {
@@ -267,12 +241,6 @@ public final class PartitionLog
   }
 
   private void snapshotTaken(long sequenceNr, LogState state) {
-    if (erasing) {
-      String id = persistenceId().id();
-      LogErasure.upTo(state.sequenceNr(), id, journal, snapshotStore, context.getSystem())
-          .whenComplete((done, failure) -> context.getSelf().tell(new ErasureEnded(failure)));
-      return;
-    }
     space.snapshotTaken(sequenceNr, state);
     if (space.awaitsSecond(state)) {
       context.getSelf().tell(new TakeSecondSnapshot());
@@ -293,9 +261,7 @@ public final class PartitionLog
       }
       return before / interval < state.bytes() / interval;
     }
-    if (erasing) {
-      return true;
-    }
+
     if (event instanceof LogStartAdvanced
         || event instanceof LogRestarted
         || event instanceof SnapshotTaken

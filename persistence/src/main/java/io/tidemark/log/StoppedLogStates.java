@@ -35,7 +35,8 @@ public final class StoppedLogStates implements Extension {
     return Map.copyOf(states);
   }
 
-  void started(String persistenceId) {
+  /** The state no longer describes the log. */
+  public void forget(String persistenceId) {
     states.remove(persistenceId);
   }
 

@@ -60,4 +60,13 @@ class QuarantineDirectoryTest {
     assertThrows(IOException.class, () -> fixture.commit("a", 4, "late"));
     assertEquals(0, fixture.log("a").recover());
   }
+
+  @Test
+  void no_handle_of_a_quarantined_log_stays_open() throws IOException {
+    assertTrue(fixture.logs().files().size() > 0);
+
+    quarantine.take(fixture.log("a"));
+
+    assertEquals(0, fixture.logs().files().size());
+  }
 }

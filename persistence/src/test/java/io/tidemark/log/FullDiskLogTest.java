@@ -13,7 +13,6 @@ import io.tidemark.journal.Storage;
 import io.tidemark.journal.files.TinyDisk;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
-import io.tidemark.log.PartitionLog.Erased;
 import io.tidemark.log.PartitionLog.Notice;
 import io.tidemark.log.PartitionLog.Persisted;
 import io.tidemark.log.PartitionLog.Recovered;
@@ -179,16 +178,16 @@ class FullDiskLogTest {
   }
 
   @Test
-  void a_log_is_erased_when_the_disk_takes_its_snapshot_again() throws IOException {
+  void a_log_is_deleted_without_a_write_of_its_own() throws IOException {
     start(parent.resolve("data"));
     append(4);
-    takeNoSnapshots();
-    log.tell(new PartitionLog.Erase());
-    owner.expectNoMessage(Duration.ofMillis(1_500));
+    log.tell(new PartitionLog.Stop());
+    owner.expectTerminated(log, SOON);
+    Storage storage = Storage.get(kit.system());
 
-    Files.delete(directory.resolve("snapshots"));
+    storage.deleteLog(storage.persistenceIds().get(0));
 
-    owner.expectMessageClass(Erased.class, SOON);
+    await(() -> directory.toFile().list((in, name) -> name.endsWith(".deleted")).length == 0);
     assertFalse(bytesOfSegments() > 0);
   }
 }

@@ -115,6 +115,10 @@ public class BrokerCore {
       logQuarantined(done.partition(), now, out);
     } else if (input instanceof BrokerInput.DiskFull) {
       makeRoom(out);
+    } else if (input instanceof BrokerInput.ReplicaRemoved removed) {
+      if (views.stopped(removed.partition())) {
+        out.add(new BrokerEffect.EraseLog(removed.partition()));
+      }
     } else if (input instanceof BrokerInput.ReplicaErased erased) {
       erased(erased.partition(), out);
     } else if (input instanceof BrokerInput.PeerDied died) {
@@ -138,10 +142,9 @@ public class BrokerCore {
     }
     long epoch = viewEpoch(image);
     for (PartitionId obsolete : views.obsolete(image, epoch, now)) {
-      // Opening a damaged log can fail even if it will be deleted, so move it away first.
       out.add(
-          repairs.isDamaged(obsolete)
-              ? new BrokerEffect.QuarantineLog(obsolete)
+          views.isErasing(obsolete)
+              ? new BrokerEffect.EraseLog(obsolete)
               : new BrokerEffect.Remove(obsolete));
     }
     views.due(image, epoch, now).values().stream()
@@ -156,7 +159,9 @@ public class BrokerCore {
 
   /** Returns whether the state of the replica's log allows it to apply this metadata. */
   protected boolean mayTake(PartitionView view) {
-    return logs.mayTake(view) && !repairs.hasBegun(view.partition());
+    return logs.mayTake(view)
+        && !repairs.hasBegun(view.partition())
+        && !views.isErasing(view.partition());
   }
 
   private void controllerMoved(
@@ -290,7 +295,7 @@ public class BrokerCore {
     repairs.isQuarantined(partition);
     PartitionState state = image.partition(partition);
     if (state == null || !state.replicas().contains(self())) {
-      erased(partition, out);
+      // The replica is being removed.
       return;
     }
     logs.startNow(partition);
@@ -371,7 +376,16 @@ public class BrokerCore {
 
   /** Why this broker's replica of the partition is offline; null when it is online. */
   public String failureOf(PartitionId partition) {
-    return image.isDeleted(partition) ? "its topic was deleted" : logs.failureOf(partition);
+    if (image.isDeleted(partition)) {
+      return "its topic was deleted";
+    }
+    return views.isErasing(partition) ? "its log is being deleted" : logs.failureOf(partition);
+  }
+
+  /** Returns whether a look-up may start the replica. Nobody would stop one that has moved away. */
+  public boolean mayStart(PartitionId partition) {
+    PartitionState state = image.partition(partition);
+    return failureOf(partition) == null && (state == null || state.replicas().contains(self()));
   }
 
   /** Returns whether this broker's log of the partition is damaged, and not replaced yet. */

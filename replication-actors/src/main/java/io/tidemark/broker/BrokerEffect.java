@@ -17,8 +17,11 @@ public sealed interface BrokerEffect {
   /** Gives a replica its metadata, and starts the replica if necessary. */
   record TakeView(PartitionView view) implements BrokerEffect {}
 
-  /** Stops a replica and deletes its data. */
+  /** Stops a replica for ever. Repeated until {@code BrokerInput.ReplicaRemoved} confirms it. */
   record Remove(PartitionId partition) implements BrokerEffect {}
+
+  /** Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}. */
+  record EraseLog(PartitionId partition) implements BrokerEffect {}
 
   /** Stops a replica normally. */
   record Stop(PartitionId partition) implements BrokerEffect {}

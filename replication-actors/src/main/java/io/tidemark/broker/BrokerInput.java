@@ -58,7 +58,10 @@ public sealed interface BrokerInput {
   /** The replica has started and recovered its log. */
   record ReplicaRecovered(PartitionId partition) implements BrokerInput {}
 
-  /** The replica and its data are deleted. */
+  /** The replica has stopped after a {@link BrokerEffect.Remove}. */
+  record ReplicaRemoved(PartitionId partition) implements BrokerInput {}
+
+  /** The replica's log is deleted. */
   record ReplicaErased(PartitionId partition) implements BrokerInput {}
 
   /** Another broker's process was seen to end. */

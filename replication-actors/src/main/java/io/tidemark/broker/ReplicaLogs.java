@@ -116,7 +116,7 @@ final class ReplicaLogs {
 
   /** Allows the replica to start immediately. */
   void startNow(PartitionId partition) {
-    logs.get(partition).retryAt = Long.MAX_VALUE;
+    logs.computeIfAbsent(partition, id -> new Log()).retryAt = Long.MAX_VALUE;
   }
 
   /** The facts that the controller does not have yet. */

@@ -40,6 +40,9 @@ final class ReplicaViews {
   /** The replicas to remove, with the time of the last request. */
   private final Map<PartitionId, Long> removing = new HashMap<>();
 
+  /** Those of them whose logs are being deleted. This ends before the replica may start again. */
+  private final Set<PartitionId> erasing = new HashSet<>();
+
   private MetadataImage seenForRemoval;
   private long newestOffset;
 
@@ -98,7 +101,7 @@ final class ReplicaViews {
     }
     if (image != seenForRemoval) {
       seenForRemoval = image;
-      removing.keySet().removeIf(partition -> isAssigned(image, partition));
+      removing.keySet().removeIf(it -> isAssigned(image, it) && !erasing.contains(it));
       started.stream().filter(it -> !isAssigned(image, it)).forEach(this::remove);
       stored.stream()
           .filter(it -> image.topicsById().containsKey(it.topicId()) || image.isDeleted(it))
@@ -141,8 +144,18 @@ final class ReplicaViews {
     return state != null && state.replicas().contains(self);
   }
 
+  /** The replica has stopped. Returns whether the deletion of its log begins now. */
+  boolean stopped(PartitionId partition) {
+    return removing.containsKey(partition) && erasing.add(partition);
+  }
+
+  boolean isErasing(PartitionId partition) {
+    return erasing.contains(partition);
+  }
+
   void removed(PartitionId partition) {
     removing.remove(partition);
+    erasing.remove(partition);
   }
 
   private PartitionView viewOf(MetadataImage image, PartitionId partition, long brokerEpoch) {

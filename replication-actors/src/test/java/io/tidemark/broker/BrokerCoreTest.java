@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -160,17 +161,36 @@ class BrokerCoreTest {
   }
 
   @Test
-  void a_damaged_log_that_is_not_wanted_any_more_is_deleted_without_being_opened() {
+  void a_replica_that_comes_back_starts_only_after_its_old_log_is_deleted() {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
-    assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
-    give(new BrokerInput.ReplicaFailed(BAD, -1, "a bit flipped", true));
+    assertFalse(core.mayStart(BAD));
+    give(new BrokerInput.ReplicaRemoved(BAD));
 
-    passTo(1_100);
-    assertTrue(effects.contains(new BrokerEffect.QuarantineLog(BAD)));
-    give(new BrokerInput.LogQuarantined(BAD));
-    assertTrue(effects.contains(new BrokerEffect.DeleteQuarantined(BAD)));
+    apply(led(BAD, 3, List.of()));
+    passTo(3_000);
+    assertEquals(List.of(), views());
+    assertTrue(effects.stream().filter(new BrokerEffect.EraseLog(BAD)::equals).count() > 1);
+
+    give(new BrokerInput.ReplicaErased(BAD));
+    passTo(4_100);
+    assertTrue(views().contains(BAD));
+  }
+
+  @Test
+  void a_damaged_log_that_is_not_wanted_any_more_is_deleted() {
+    PartitionState elsewhere =
+        new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
+    give(new BrokerInput.ReplicaFailed(BAD, -1, "a bit flipped", true));
+    apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
+    assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
+
+    give(new BrokerInput.ReplicaRemoved(BAD));
+    assertTrue(effects.contains(new BrokerEffect.EraseLog(BAD)));
+    give(new BrokerInput.ReplicaErased(BAD));
+
+    assertFalse(core.isDamaged(BAD));
     effects.clear();
     passTo(5_000);
 

@@ -202,6 +202,8 @@ final class BrokerShell {
       tell(take.view());
     } else if (effect instanceof BrokerEffect.Remove remove) {
       remove(remove.partition());
+    } else if (effect instanceof BrokerEffect.EraseLog erase) {
+      erase(erase.partition());
     } else if (effect instanceof BrokerEffect.Stop stop) {
       replicas.get(stop.partition()).stop();
     } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
@@ -287,25 +289,24 @@ final class BrokerShell {
         });
   }
 
-  /** Its data goes with it. */
   private void remove(PartitionId partition) {
     ReplicaShell replica = replicas.get(partition);
-    if (node.isDamaged(partition) && (replica == null || replica.isStopped())) {
-      give(new BrokerInput.ReplicaFailed(partition, -1, "its disk failed", true));
-      return;
-    }
-    replicas.remove(partition);
     if (replica != null) {
       replica.give(new ReplicaInput.Removed());
       replica.stop();
     }
-    node.erase(partition);
-    sim.coverage.count("replica-removed");
     node.after(
         sim.chance.below(3 * MS),
         Kind.LOCAL,
-        "erased",
-        () -> give(new BrokerInput.ReplicaErased(partition)));
+        "removed",
+        () -> give(new BrokerInput.ReplicaRemoved(partition)));
+  }
+
+  private void erase(PartitionId partition) {
+    replicas.remove(partition);
+    node.erase(partition);
+    sim.coverage.count("replica-removed");
+    give(new BrokerInput.ReplicaErased(partition));
   }
 
   private void tell(PartitionView view) {

@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal;
 
 import io.tidemark.broker.actor.LogQuarantine;
 import io.tidemark.journal.Storage;
+import io.tidemark.journal.files.DiskStep;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
@@ -21,6 +22,7 @@ final class DamagedLogs implements LogQuarantine {
   private final Storage storage;
   private final int broker;
   private final Executor blocking;
+  private CompletionStage<Void> last = CompletableFuture.completedFuture(null);
 
   DamagedLogs(Storage storage, int broker, Executor blocking) {
     this.storage = storage;
@@ -30,15 +32,28 @@ final class DamagedLogs implements LogQuarantine {
 
   @Override
   public CompletionStage<Void> take(PartitionId partition) {
-    return CompletableFuture.runAsync(
-        () -> {
-          try {
-            storage.quarantineLog(PartitionReplica.persistenceId(partition, broker));
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        },
-        blocking);
+    return inTurn(() -> storage.quarantineLog(PartitionReplica.persistenceId(partition, broker)));
+  }
+
+  @Override
+  public CompletionStage<Void> erase(PartitionId partition) {
+    return inTurn(() -> storage.deleteLog(PartitionReplica.persistenceId(partition, broker)));
+  }
+
+  /** One after the other, so that a topic with many partitions leaves threads for readers. */
+  private CompletionStage<Void> inTurn(DiskStep step) {
+    last =
+        last.handleAsync(
+            (none, earlier) -> {
+              try {
+                step.run();
+                return null;
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            },
+            blocking);
+    return last;
   }
 
   /** If this fails, the log is deleted after the next start, when its replica is in sync. */

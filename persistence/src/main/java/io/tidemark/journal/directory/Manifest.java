@@ -63,6 +63,16 @@ public final class Manifest {
     }
   }
 
+  /** Removes the lines of a log that is about to be deleted. */
+  public static synchronized void remove(Path folder) throws IOException {
+    Path file = folder.resolveSibling(FILE);
+    String name = folder.getFileName().toString();
+    List<String> lines = new ArrayList<>(read(file).lines().toList());
+    if (lines.removeIf(line -> folderIn(line).equals(name))) {
+      write(file, lines(lines));
+    }
+  }
+
   private static String read(Path file) throws IOException {
     return DurableFiles.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
   }

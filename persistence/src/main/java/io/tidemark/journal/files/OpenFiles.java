@@ -204,6 +204,17 @@ public final class OpenFiles implements AutoCloseable {
     }
   }
 
+  /** Like {@link #forget}, for all files of a folder that was moved or deleted. */
+  public void forgetAllIn(Path folder) throws IOException {
+    for (Path file : filesIn(folder)) {
+      forget(file);
+    }
+  }
+
+  private synchronized List<Path> filesIn(Path folder) {
+    return handles.keySet().stream().map(Key::file).filter(it -> it.startsWith(folder)).toList();
+  }
+
   /** Returns null if there is no handle, or if its last user will close it. */
   private synchronized Handle takeUnused(Key key) {
     Handle handle = handles.get(key);

@@ -2,11 +2,16 @@ package io.tidemark.journal.log;
 
 import io.tidemark.journal.files.DiskStep;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +52,35 @@ public final class Deletions {
   private void deleteTo(SegmentLog log, long toSequenceNr, CompletableFuture<Void> done)
       throws IOException {
     log.deleteTo(toSequenceNr);
-    removeNext(log, done);
+    removeNext(log::removeDeleted, done);
+  }
+
+  /** Deletes a folder that nobody uses, with all its content. */
+  public void delete(Path folder) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    run(
+        0,
+        done,
+        () -> {
+          try (Stream<Path> all = Files.walk(folder)) {
+            Deque<Path> left = new ArrayDeque<>(all.toList());
+            run(0, done, () -> removeNext(() -> removeLast(left), done));
+          }
+        });
+  }
+
+  private static boolean removeLast(Deque<Path> files) throws IOException {
+    if (files.isEmpty()) {
+      return false;
+    }
+    Files.deleteIfExists(files.getLast());
+    files.removeLast();
+    return true;
+  }
+
+  private interface Removal {
+    /** Returns whether there was a file to remove. */
+    boolean next() throws IOException;
   }
 
   private void run(long inNanos, CompletableFuture<Void> done, DiskStep step) {
@@ -81,14 +114,14 @@ public final class Deletions {
     failing = true;
   }
 
-  private void removeNext(SegmentLog log, CompletableFuture<Void> done) throws IOException {
+  private void removeNext(Removal files, CompletableFuture<Void> done) throws IOException {
     long began = System.nanoTime();
     if (began - restUntilNanos < 0) {
-      run(restUntilNanos - began, done, () -> removeNext(log, done));
-    } else if (log.removeDeleted()) {
+      run(restUntilNanos - began, done, () -> removeNext(files, done));
+    } else if (files.next()) {
       long ended = System.nanoTime();
       restUntilNanos = ended + REST * (ended - began);
-      removeNext(log, done);
+      removeNext(files, done);
     } else {
       failing = false;
       done.complete(null);

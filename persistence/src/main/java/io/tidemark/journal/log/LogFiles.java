@@ -2,6 +2,7 @@ package io.tidemark.journal.log;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -54,9 +55,15 @@ final class LogFiles {
     end.acknowledgeOnly(recovered.highest());
   }
 
-  /** Forgets the files, which now belong to a removed log. */
-  void forget() {
+  /** Closes and forgets the files, which were moved away. */
+  void forget() throws IOException {
     forget(null);
+    context.files().forgetAllIn(folder);
+  }
+
+  /** From now on the log has no files, and never opens those of a successor with the same ID. */
+  void stayEmpty() {
+    forget(new SegmentChain(persistenceId, folder, context, List.of()));
   }
 
   private void forget(SegmentChain next) {

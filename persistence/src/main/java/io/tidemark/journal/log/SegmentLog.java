@@ -34,6 +34,7 @@ public final class SegmentLog {
   private final LogFailure failure;
   private final LogEnd end = new LogEnd();
   private final Checkpoints checkpoints;
+  private boolean removed;
 
   /**
    * Held during a flush. So a thread that finds nothing to flush knows that the flush is complete.
@@ -87,8 +88,8 @@ public final class SegmentLog {
   private void openFiles() throws IOException {
     if (files.segments() == null || failure.needsRepair()) {
       files.open(end, checkpoints::opened);
-      for (boolean removed = true; removed; ) {
-        removed = removeDeleted();
+      for (boolean more = true; more; ) {
+        more = removeDeleted();
       }
     }
   }
@@ -101,10 +102,25 @@ public final class SegmentLog {
     synchronized (forcing) {
       synchronized (this) {
         removal.run();
-        files.forget();
         failure.clear();
         checkpoints.opened(LogMarks.NONE);
+        end.found(0);
         end.acknowledgeOnly(0);
+        files.forget();
+      }
+    }
+  }
+
+  /**
+   * Ends the log after its files have been moved. Background work may still hold this object: it
+   * finds an empty log that rejects writes.
+   */
+  void remove(DiskStep removal) throws IOException {
+    synchronized (forcing) {
+      synchronized (this) {
+        resetToEmpty(removal);
+        files.stayEmpty();
+        removed = true;
       }
     }
   }
@@ -134,6 +150,9 @@ public final class SegmentLog {
     open();
     synchronized (this) {
       failure.refuse();
+      if (removed) {
+        throw new WriteRefusedException("Log of [" + persistenceId + "] was deleted");
+      }
       end.refuseUnlessNext(persistenceId, write.firstSequenceNr());
       UnflushedWrite placed = write.bytes() == null ? null : place(write, zeroAhead);
       end.expectAfter(write.lastSequenceNr());

@@ -1,6 +1,8 @@
 package io.tidemark.journal.log;
 
 import io.tidemark.common.StorageMetrics;
+import io.tidemark.journal.directory.Manifest;
+import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.files.OpenFiles;
@@ -46,6 +48,22 @@ public final class SegmentLogs implements EntrySource {
 
   private SegmentLog newLog(String persistenceId) {
     return new SegmentLog(persistenceId, folder(persistenceId), context);
+  }
+
+  /**
+   * Forgets a log completely. A later use of its ID starts a new log.
+   *
+   * @param removal moves the log's folder away
+   */
+  public void remove(String persistenceId, DiskStep removal) throws IOException {
+    SegmentLog log = log(persistenceId);
+    log.remove(
+        () -> {
+          // First, because a listed folder that is missing counts as a lost log.
+          Manifest.remove(log.folder());
+          removal.run();
+        });
+    logs.remove(persistenceId, log);
   }
 
   /** Adds a source from which failed logs restore their entries. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.journal.directory.Manifest;
 import io.tidemark.journal.files.QuietLogs;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.files.SimulatedDisk.Op;
@@ -263,5 +264,24 @@ class DeletionTest {
 
     assertTrue(damage.getMessage().contains(directory.resolve("a").toString()));
     assertThrows(WriteRefusedException.class, () -> fixture.write("a", 1, "again"));
+  }
+
+  @Test
+  void late_work_on_a_removed_log_does_not_touch_its_successor(
+      @TempDir Path journal, @TempDir Path away) throws IOException {
+    LogFixture logs = new LogFixture(journal);
+    logs.commit("a", 1, "old");
+    SegmentLog old = logs.log("a");
+
+    logs.logs().remove("a", () -> Files.move(old.folder(), away.resolve("a")));
+    assertEquals(0, logs.logs().files().size());
+    assertEquals("", Files.readString(journal.resolve(Manifest.FILE)));
+    logs.commit("a", 1, "new");
+    LogFixture.delete(old, 1);
+    old.settle();
+
+    assertThrows(WriteRefusedException.class, () -> old.append(logs.entries("a", 2, "x"), true));
+    logs.restart();
+    assertEquals(List.of("1=new"), logs.read("a", 1));
   }
 }

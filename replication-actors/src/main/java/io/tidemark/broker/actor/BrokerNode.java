@@ -30,9 +30,9 @@ import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.PeerLocator;
 import io.tidemark.replica.actor.ReplicaNotice;
 import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaErased;
 import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
 import io.tidemark.replica.actor.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaRemoved;
 import io.tidemark.replica.actor.ReplicaNotice.ViewTaken;
 import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerMessage;
@@ -54,7 +54,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A node's broker as an actor. It converts messages to inputs of {@link BrokerCore} and executes
@@ -92,7 +94,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private record WrappedControllerResponse(ControllerAnswered answer)
       implements BrokerMessage.Local {}
 
-  private record QuarantineCompleted(PartitionId partition, Throwable failure)
+  private record LogMoved(PartitionId partition, BrokerInput done, Throwable failure)
       implements BrokerMessage.Local {}
 
   private record Tick() implements BrokerMessage.Local {}
@@ -146,7 +148,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
 
-  /** The damaged logs that are currently being moved. */
+  /** The logs that are being quarantined or deleted. */
   private final Set<PartitionId> taking = new HashSet<>();
 
   private final long origin = System.nanoTime();
@@ -218,10 +220,10 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                         it.partition(), it.ledEpoch(), it.reason(), it.damaged())))
         .onMessage(
             DamageFound.class, it -> run(new BrokerInput.DamageFound(it.partition(), it.reason())))
-        .onMessage(QuarantineCompleted.class, this::onQuarantineCompleted)
+        .onMessage(LogMoved.class, this::onLogMoved)
         .onMessage(
             ReplicaRecovered.class, it -> run(new BrokerInput.ReplicaRecovered(it.partition())))
-        .onMessage(ReplicaErased.class, it -> run(new BrokerInput.ReplicaErased(it.partition())))
+        .onMessage(ReplicaRemoved.class, it -> run(new BrokerInput.ReplicaRemoved(it.partition())))
         .onMessage(
             PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
         .onMessage(VotersKnown.class, this::onVotersKnown)
@@ -277,7 +279,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onFindReplica(FindReplica find) {
     // Only the broker may restart a replica whose log has failed.
-    if (find.brokerId() == self && core.failureOf(find.partition()) == null) {
+    if (find.brokerId() == self && core.mayStart(find.partition())) {
       replicas.tell(find.partition(), new ReplicaMessage.Locate(find.replyTo()));
     }
     return this;
@@ -349,10 +351,16 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       replicas.tell(take.view().partition(), new PartitionReplica.TakeView(take.view()));
     } else if (effect instanceof BrokerEffect.Remove remove) {
       replicas.tell(remove.partition(), new PartitionReplica.Remove());
+    } else if (effect instanceof BrokerEffect.EraseLog erase) {
+      moveLog(
+          erase.partition(), quarantine::erase, new BrokerInput.ReplicaErased(erase.partition()));
     } else if (effect instanceof BrokerEffect.Stop stop) {
       replicas.tell(stop.partition(), new PartitionReplica.Stop());
     } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
-      quarantineLog(quarantined.partition());
+      moveLog(
+          quarantined.partition(),
+          quarantine::take,
+          new BrokerInput.LogQuarantined(quarantined.partition()));
     } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
       quarantine.delete(delete.partition());
     } else if (effect instanceof BrokerEffect.Left) {
@@ -374,28 +382,28 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     return run(new BrokerInput.TimePassed());
   }
 
-  /** Moves one log at a time, and only after its replica has stopped. */
-  private void quarantineLog(PartitionId partition) {
+  /** Moves a log only after its replica has stopped. */
+  private void moveLog(
+      PartitionId partition, Function<PartitionId, CompletionStage<Void>> move, BrokerInput done) {
     ActorRef<ReplicaMessage> replica = running.find(partition);
     if (replica != null) {
       replica.tell(new PartitionReplica.Stop());
     } else if (taking.add(partition)) {
       getContext()
           .pipeToSelf(
-              quarantine.take(partition),
-              (done, failure) -> new QuarantineCompleted(partition, failure));
+              move.apply(partition), (none, failure) -> new LogMoved(partition, done, failure));
     }
   }
 
   /** After a failure, the core requests it again. */
-  private Behavior<BrokerMessage> onQuarantineCompleted(QuarantineCompleted taken) {
-    taking.remove(taken.partition());
-    if (taken.failure() != null) {
-      String message = "Cannot move the damaged log of {} to a separate folder; retrying";
-      getContext().getLog().warn(message, core.nameOf(taken.partition()), taken.failure());
+  private Behavior<BrokerMessage> onLogMoved(LogMoved moved) {
+    taking.remove(moved.partition());
+    if (moved.failure() != null) {
+      String message = "Cannot move or delete the log of {}; retrying";
+      getContext().getLog().warn(message, core.nameOf(moved.partition()), moved.failure());
       return this;
     }
-    return run(new BrokerInput.LogQuarantined(taken.partition()));
+    return run(moved.done());
   }
 
   private void report(BrokerEffect.Report report) {

@@ -11,6 +11,9 @@ public interface LogQuarantine {
   /** Moves the log of a stopped replica here; the replica then starts with an empty one. */
   CompletionStage<Void> take(PartitionId partition);
 
+  /** Deletes the log of a stopped replica, with its snapshots and folders. */
+  CompletionStage<Void> erase(PartitionId partition);
+
   /** Deletes a log that was moved here. */
   void delete(PartitionId partition);
 

@@ -84,10 +84,9 @@ public final class LogAccess {
     writer.tell(new PartitionLog.Persist(event));
   }
 
-  /** Deletes all data; {@link PartitionLog.Erased} follows when that is done. */
-  public void erase() {
-    cache.clear();
-    writer.tell(new PartitionLog.Erase());
+  /** Stops the log's actor after the write and the snapshot that may be in flight. */
+  public void stop() {
+    writer.tell(new PartitionLog.Stop());
   }
 
   /** The event in flight is durable, so its records can be read. */

@@ -31,9 +31,9 @@ import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.actor.ReplicaNotice.AskCoordinator;
 import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaErased;
 import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
 import io.tidemark.replica.actor.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.actor.ReplicaNotice.ReplicaRemoved;
 import io.tidemark.replica.actor.ReplicaNotice.ViewTaken;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
@@ -58,7 +58,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   /** Newer metadata from this node's broker. */
   public record TakeView(PartitionView view) implements ReplicaMessage.Local {}
 
-  /** Stops the replica and deletes its data; {@link ReplicaErased} confirms it to the broker. */
+  /** Stops the replica so that its log can be deleted; {@link ReplicaRemoved} confirms it. */
   public record Remove() implements ReplicaMessage.Local {}
 
   /**
@@ -314,13 +314,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       log.persisted(persisted.state());
       return run(new ReplicaInput.LogPersisted(persisted.state()));
     }
-    if (wrapped.notice() instanceof PartitionLog.Erased) {
-      getContext()
-          .getLog()
-          .debug("the replica of {} on broker {} is deleted", partition, node.self());
-      node.broker().tell(new ReplicaErased(partition));
-      return Behaviors.stopped();
-    }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
       node.broker().tell(new ReplicaRecovered(partition));
       return run(new ReplicaInput.LogRecovered(recovered.state()));
@@ -349,23 +342,16 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     if (!removed) {
       removed = true;
       run(new ReplicaInput.Removed());
-      log.erase();
+      log.stop();
     }
     return this;
   }
 
   private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
-    Throwable cause = LogAccess.failureOf(terminated);
-    if (removed && !LogDamage.isIn(cause)) {
-      getContext()
-          .getLog()
-          .warn(
-              "cannot delete the replica of {} on broker {} ({}); retrying",
-              node.names().apply(partition),
-              node.self(),
-              partition);
+    if (removed) {
       return Behaviors.stopped();
     }
+    Throwable cause = LogAccess.failureOf(terminated);
     run(new ReplicaInput.LogFailed());
     int ledEpoch = core.leaderId() == node.self() ? core.leaderEpoch() : -1;
     node.broker()
@@ -383,6 +369,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     node.running().leave(partition, getContext().getSelf());
     core.close();
     log.close();
+    if (removed) {
+      node.broker().tell(new ReplicaRemoved(partition));
+    }
     return this;
   }
 

@@ -25,8 +25,8 @@ public sealed interface ReplicaNotice extends BrokerMessage.Local {
   /** Tells the broker that this replica has started and recovered its log. */
   record ReplicaRecovered(PartitionId partition) implements ReplicaNotice {}
 
-  /** Tells the broker that this replica and its data are deleted. */
-  record ReplicaErased(PartitionId partition) implements ReplicaNotice {}
+  /** Tells the broker that this replica has stopped as requested, so its log can be deleted. */
+  record ReplicaRemoved(PartitionId partition) implements ReplicaNotice {}
 
   /** Tells the broker that the metadata has arrived. */
   record ViewTaken(PartitionId partition, PartitionView view) implements ReplicaNotice {}

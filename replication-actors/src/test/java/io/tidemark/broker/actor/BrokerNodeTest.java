@@ -55,6 +55,11 @@ class BrokerNodeTest {
         }
 
         @Override
+        public CompletionStage<Void> erase(PartitionId partition) {
+          return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
         public void delete(PartitionId partition) {}
 
         @Override
