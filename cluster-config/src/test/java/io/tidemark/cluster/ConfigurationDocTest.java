@@ -133,7 +133,7 @@ class ConfigurationDocTest {
         .entrySet()
         .forEach(entry -> defaults.put(entry.getKey(), entry.getValue().unwrapped().toString()));
 
-    assertEquals(6, defaults.size());
+    assertEquals(8, defaults.size());
     assertEquals(TopicConfig.DEFAULT, TopicConfig.parse(defaults));
   }
 

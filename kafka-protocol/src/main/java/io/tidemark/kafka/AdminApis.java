@@ -8,6 +8,8 @@ import io.tidemark.kafka.admin.LogDirRequests;
 import io.tidemark.kafka.admin.PartitionRequests;
 import io.tidemark.kafka.admin.TopicDescriptions;
 import io.tidemark.kafka.admin.TopicRequests;
+import io.tidemark.kafka.admin.UserRequests;
+import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.kafka.group.GroupAdminRequests;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AddRaftVoterRequest;
@@ -18,12 +20,14 @@ import org.apache.kafka.common.requests.CreateTopicsRequest;
 import org.apache.kafka.common.requests.DeleteGroupsRequest;
 import org.apache.kafka.common.requests.DeleteRecordsRequest;
 import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsRequest;
+import org.apache.kafka.common.requests.DescribeUserScramCredentialsRequest;
 import org.apache.kafka.common.requests.ElectLeadersRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListGroupsRequest;
@@ -36,8 +40,9 @@ import org.apache.kafka.common.requests.UnregisterBrokerRequest;
 final class AdminApis {
   private AdminApis() {}
 
-  static void addTopics(Handlers handlers, BrokerApi broker, ConfigRequests configs) {
-    TopicRequests topics = new TopicRequests(broker);
+  static void addTopics(Handlers handlers, int brokerId, BrokerApi broker, KafkaSettings settings) {
+    ConfigRequests configs = new ConfigRequests(brokerId, broker, settings);
+    TopicRequests topics = new TopicRequests(broker, settings.newTopics());
     handlers.addSteps(ApiKeys.CREATE_TOPICS, CreateTopicsRequest.class, topics::create);
     handlers.addSteps(ApiKeys.DELETE_TOPICS, DeleteTopicsRequest.class, topics::delete);
     handlers.addSteps(ApiKeys.CREATE_PARTITIONS, CreatePartitionsRequest.class, topics::extend);
@@ -52,7 +57,8 @@ final class AdminApis {
     handlers.addSteps(ApiKeys.ALTER_CONFIGS, AlterConfigsRequest.class, configs::replace);
   }
 
-  static void addCluster(Handlers handlers, int brokerId, BrokerApi broker, String directory) {
+  static void addCluster(
+      Handlers handlers, int brokerId, BrokerApi broker, KafkaSettings settings) {
     ClusterRequests cluster = new ClusterRequests(brokerId, broker);
     PartitionRequests partitions = new PartitionRequests(broker);
     handlers.add(ApiKeys.DESCRIBE_CLUSTER, DescribeClusterRequest.class, cluster::describe);
@@ -74,7 +80,16 @@ final class AdminApis {
     handlers.addSteps(
         ApiKeys.DESCRIBE_LOG_DIRS,
         DescribeLogDirsRequest.class,
-        new LogDirRequests(brokerId, broker, directory)::answer);
+        new LogDirRequests(brokerId, broker, settings.directory())::answer);
+    UserRequests users = new UserRequests(settings);
+    handlers.add(
+        ApiKeys.DESCRIBE_CLIENT_QUOTAS, DescribeClientQuotasRequest.class, users::describeQuotas);
+    handlers.add(
+        ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+        DescribeUserScramCredentialsRequest.class,
+        users::describeCredentials);
+    handlers.restrict(ApiKeys.DESCRIBE_CLIENT_QUOTAS, Operation.DESCRIBE_CONFIGS);
+    handlers.restrict(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, Operation.DESCRIBE);
     handlers.restrict(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, Operation.ALTER);
     handlers.restrict(ApiKeys.LIST_PARTITION_REASSIGNMENTS, Operation.DESCRIBE);
     handlers.restrict(ApiKeys.ELECT_LEADERS, Operation.ALTER);

@@ -2,7 +2,6 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.admin.AclRequests;
-import io.tidemark.kafka.admin.ConfigRequests;
 import io.tidemark.kafka.common.Client;
 import io.tidemark.kafka.common.Exchange;
 import io.tidemark.kafka.common.KafkaSettings;
@@ -97,7 +96,7 @@ final class RequestRouter {
     handlers.add(
         ApiKeys.METADATA,
         MetadataRequest.class,
-        new MetadataRequests(brokerId, broker, settings.autoCreateTopics())::answer);
+        new MetadataRequests(brokerId, broker, settings.newTopics())::answer);
     handlers.add(ApiKeys.PRODUCE, ProduceRequest.class, produces::answer);
     handlers.add(ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker)::answer);
     handlers.add(
@@ -116,8 +115,8 @@ final class RequestRouter {
     handlers.add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::describe);
     handlers.add(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::create);
     handlers.add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
-    AdminApis.addTopics(handlers, broker, new ConfigRequests(brokerId, broker, settings));
-    AdminApis.addCluster(handlers, brokerId, broker, settings.directory());
+    AdminApis.addTopics(handlers, brokerId, broker, settings);
+    AdminApis.addCluster(handlers, brokerId, broker, settings);
     handlers.apis().forEach(api -> versions.add(versionsOf(api)));
     if (settings.security().hasLogin()) {
       // The connection itself answers them, before any request comes here.
@@ -250,8 +249,13 @@ final class RequestRouter {
     var response =
         new ApiVersionsResponseData().setApiKeys(versions.duplicate()).setFinalizedFeaturesEpoch(0);
     // With this feature, producers use the protocol of KIP-890.
-    String feature = "transaction.version";
-    short level = 2;
+    addFeature(response, "transaction.version", (short) 2);
+    // Consoles derive a release of Kafka from it. This level is that of 4.0.
+    addFeature(response, "metadata.version", (short) 25);
+    return new ApiVersionsResponse(response);
+  }
+
+  private static void addFeature(ApiVersionsResponseData response, String feature, short level) {
     response
         .supportedFeatures()
         .add(new SupportedFeatureKey().setName(feature).setMinVersion(level).setMaxVersion(level));
@@ -262,6 +266,5 @@ final class RequestRouter {
                 .setName(feature)
                 .setMinVersionLevel(level)
                 .setMaxVersionLevel(level));
-    return new ApiVersionsResponse(response);
   }
 }

@@ -35,6 +35,9 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.VoterNotFoundException;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,7 +50,16 @@ class AdminClientTest {
 
   @RegisterExtension
   static final TidemarkTestKit KIT =
-      TidemarkTestKit.singleNode().withSettings("tidemark.kafka.port = " + PORT);
+      TidemarkTestKit.singleNode()
+          .withSettings(
+              """
+          tidemark.kafka { port = %d, num-partitions = 2 }
+          tidemark.security.quotas {
+            bytes-in = 1 GiB
+            overrides = [{ principal = "User:bob", bytes-out = 1000 }]
+          }
+          """
+                  .formatted(PORT));
 
   private final Admin admin = Clients.admin(PORT);
 
@@ -182,5 +194,59 @@ class AdminClientTest {
                 7, Uuid.randomUuid(), Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", 1)))
             .all());
     assertFails(InvalidRequestException.class, admin.unregisterBroker(1).all());
+  }
+
+  @Test
+  void a_topic_that_a_client_asks_for_has_the_default_number_of_partitions() throws Exception {
+    try (var producer = Clients.producer(PORT)) {
+      assertEquals(2, producer.partitionsFor("automatic").size());
+    }
+    NewTopic plain = new NewTopic("plain", Optional.empty(), Optional.empty());
+    assertEquals(2, admin.createTopics(List.of(plain)).numPartitions("plain").get());
+  }
+
+  @Test
+  void a_batch_size_above_the_frame_size_is_rejected_with_the_remedy() throws Exception {
+    var size = new ConfigEntry("max.message.bytes", "10485760");
+    KIT.createTopic("small", 1);
+    var creation =
+        admin.createTopics(
+            List.of(
+                new NewTopic("large", 1, (short) 1).configs(Map.of(size.name(), size.value()))));
+    var change =
+        admin.incrementalAlterConfigs(
+            Map.of(
+                new ConfigResource(ConfigResource.Type.TOPIC, "small"),
+                List.of(new AlterConfigOp(size, AlterConfigOp.OpType.SET))));
+
+    for (var call : List.of(creation.all(), change.all())) {
+      String message = assertThrows(ExecutionException.class, call::get).getMessage();
+      assertTrue(message.endsWith("maximum-large-frame-size to at least 11 MiB"), message);
+    }
+  }
+
+  @Test
+  void the_description_names_the_settings_that_have_no_effect() throws Exception {
+    NewTopic topic =
+        new NewTopic("tuned", 1, (short) 1)
+            .configs(Map.of("flush.ms", "5", "retention.ms", "5", "cleanup.policy", ""));
+
+    Config created = admin.createTopics(List.of(topic)).config("tuned").get();
+
+    assertEquals("flush.ms", created.get("tidemark.without.effect").value());
+    assertEquals("-1", created.get("retention.ms").value());
+  }
+
+  @Test
+  void quotas_are_described_from_the_nodes_settings() throws Exception {
+    var bob = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "bob"));
+    var onlyBob =
+        ClientQuotaFilter.contains(
+            List.of(ClientQuotaFilterComponent.ofEntity(ClientQuotaEntity.USER, "bob")));
+
+    assertEquals(2, admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().size());
+    assertEquals(
+        Map.of(bob, Map.of("producer_byte_rate", 0x1p30, "consumer_byte_rate", 1000.0)),
+        admin.describeClientQuotas(onlyBob).entities().get());
   }
 }

@@ -117,6 +117,8 @@ public enum ErrorCode {
   NO_REASSIGNMENT_IN_PROGRESS(85, false),
   /** Members of the group still read the topic. */
   GROUP_SUBSCRIBED_TO_TOPIC(86, false),
+  /** The batch is not damaged, but its content is not allowed. A retry would fail again. */
+  INVALID_RECORD(87, false),
   /** The directory ID or the voter set in the request does not match this quorum. */
   INCONSISTENT_VOTER_SET(94, false),
   /** An AlterPartition request has an outdated partition epoch. */

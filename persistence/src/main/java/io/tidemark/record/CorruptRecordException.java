@@ -13,6 +13,15 @@ public class CorruptRecordException extends TidemarkException {
     super(ErrorCode.CORRUPT_MESSAGE, message, cause);
   }
 
+  private CorruptRecordException(ErrorCode error, CorruptRecordException cause) {
+    super(error, cause.getMessage(), cause);
+  }
+
+  /** The same fault in a batch whose checksum is right, so that its sender has made it. */
+  CorruptRecordException asInvalid() {
+    return new CorruptRecordException(ErrorCode.INVALID_RECORD, this);
+  }
+
   static CorruptRecordException inBatch(long baseOffset, String reason, Throwable cause) {
     return new CorruptRecordException(
         "batch at offset %d: %s".formatted(baseOffset, reason), cause);

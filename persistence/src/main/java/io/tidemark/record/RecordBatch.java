@@ -4,6 +4,7 @@ import static io.tidemark.record.BatchLayout.ATTRIBUTES;
 import static io.tidemark.record.BatchLayout.BASE_OFFSET;
 import static io.tidemark.record.BatchLayout.BASE_SEQUENCE;
 import static io.tidemark.record.BatchLayout.BASE_TIMESTAMP;
+import static io.tidemark.record.BatchLayout.COMPRESSION_MASK;
 import static io.tidemark.record.BatchLayout.CONTROL_BIT;
 import static io.tidemark.record.BatchLayout.CRC;
 import static io.tidemark.record.BatchLayout.LAST_OFFSET_DELTA;
@@ -233,6 +234,28 @@ public final class RecordBatch {
     ByteBuffer copy = target.slice(target.position(), sizeInBytes());
     target.put(bytes.duplicate());
     return new RecordBatch(copy.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch));
+  }
+
+  /** Returns the batch with the leader's time as the timestamp of all records (KIP-32). */
+  public RecordBatch withLogAppendTime(long timestamp) {
+    return withTime(attributes() | LOG_APPEND_TIME_BIT, timestamp);
+  }
+
+  /** Returns the batch with this largest timestamp, and only with flags that a producer may set. */
+  RecordBatch withCreateTime(long maxTimestamp) {
+    return withTime(attributes() & (COMPRESSION_MASK | TRANSACTIONAL_BIT), maxTimestamp);
+  }
+
+  /** Copies the batch only if it changes. Its bytes belong to its producer, who may retry. */
+  private RecordBatch withTime(int attributes, long maxTimestamp) {
+    if (attributes == attributes() && maxTimestamp == maxTimestamp()) {
+      return this;
+    }
+    ByteBuffer copy = ByteBuffer.allocate(sizeInBytes()).put(bytes.duplicate()).flip();
+    copy.putShort(ATTRIBUTES, (short) attributes).putLong(MAX_TIMESTAMP, maxTimestamp);
+    RecordBatch changed = new RecordBatch(copy);
+    copy.putInt(CRC, changed.computedCrc());
+    return changed;
   }
 
   /** Returns the records. A compressed batch may take at most 64 MiB after decompression. */

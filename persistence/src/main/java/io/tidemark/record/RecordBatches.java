@@ -67,26 +67,35 @@ public final class RecordBatches {
   }
 
   /**
-   * Parses and validates a producer's batches before the leader appends them.
+   * Parses and validates a producer's batches before the leader appends them. Searches and
+   * retention rely on a batch's header. So a batch whose header has another largest timestamp than
+   * its records, or flags that only a broker sets, is returned as a corrected copy.
    *
    * @param maxRecordBatchBytes the topic's maximum batch size in bytes
    * @throws RecordTooLargeException if a batch is larger
-   * @throws CorruptRecordException if a producer must not send such a batch
+   * @throws CorruptRecordException if a producer must not send such a batch; with INVALID_RECORD if
+   *     its checksum is right
    */
   public static List<RecordBatch> validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
     List<RecordBatch> produced = list(batches);
     if (produced.isEmpty()) {
       throw new CorruptRecordException("the request has no batches");
     }
-    for (RecordBatch batch : produced) {
+    for (int i = 0; i < produced.size(); i++) {
+      RecordBatch batch = produced.get(i);
       if (batch.sizeInBytes() > maxRecordBatchBytes) {
         throw new RecordTooLargeException(
             "a batch has %d bytes, but the limit is %d"
                 .formatted(batch.sizeInBytes(), maxRecordBatchBytes));
       }
-      batch.validate();
-      checkProducedHeader(batch);
-      checkProducedRecords(batch);
+      try {
+        batch.validate();
+        checkProducedHeader(batch);
+        RecordBatch plain = batch.withCreateTime(batch.maxTimestamp());
+        produced.set(i, plain.withCreateTime(checkProducedRecords(plain)));
+      } catch (CorruptRecordException e) {
+        throw batch.checksumMatches() ? e.asInvalid() : e;
+      }
     }
     return produced;
   }
@@ -110,13 +119,17 @@ public final class RecordBatches {
     }
   }
 
-  private static void checkProducedRecords(RecordBatch batch) {
+  /** Returns the largest timestamp of the records. */
+  private static long checkProducedRecords(RecordBatch batch) {
     RecordReader reader = batch.reader();
+    long maxTimestamp = Long.MIN_VALUE;
     for (int expected = 0; reader.next(); expected++) {
       if (reader.offsetDelta() != expected) {
         throw batch.corrupt(
             "record %d has the wrong offset delta %d".formatted(expected, reader.offsetDelta()));
       }
+      maxTimestamp = Math.max(maxTimestamp, reader.timestamp());
     }
+    return maxTimestamp;
   }
 }

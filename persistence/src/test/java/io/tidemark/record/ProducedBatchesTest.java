@@ -140,4 +140,24 @@ class ProducedBatchesTest {
             CorruptRecordException.class, () -> RecordBatches.validateProduced(batches, LIMIT));
     assertTrue(refused.getMessage().contains(reason), refused.getMessage());
   }
+
+  @ParameterizedTest
+  @EnumSource
+  void the_largest_timestamp_and_the_flags_of_a_header_are_corrected(Compression compression) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(compression, 16);
+    List.of(10L, 30L, 20L).forEach(time -> builder.append(time, null, null, List.of()));
+    ByteBuffer right = builder.build(0, -1);
+    for (long claimed : new long[] {-1, 30, 99}) {
+      for (int flags : new int[] {0, BatchLayout.LOG_APPEND_TIME_BIT, 0x40, 0x8000}) {
+        ByteBuffer sent = Batches.concatenated(right).putLong(BatchLayout.MAX_TIMESTAMP, claimed);
+        sent.putShort(
+            BatchLayout.ATTRIBUTES, (short) (sent.getShort(BatchLayout.ATTRIBUTES) | flags));
+
+        var accepted = RecordBatches.validateProduced(Batches.sealed(sent), LIMIT);
+
+        assertEquals(right, accepted.get(0).buffer());
+        assertEquals(claimed, RecordBatch.at(sent, 0).maxTimestamp());
+      }
+    }
+  }
 }

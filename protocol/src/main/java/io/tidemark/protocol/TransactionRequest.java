@@ -46,6 +46,8 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
    */
   record InitProducer(TransactionalProducer producer, int timeoutMs, UUID instance, String owner)
       implements TransactionRequest {
+    public static final int MAX_TIMEOUT_MS = 15 * 60_000;
+
     @Override
     public String transactionalId() {
       return producer.transactionalId();

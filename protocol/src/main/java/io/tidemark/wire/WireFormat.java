@@ -136,10 +136,12 @@ final class WireFormat {
     out.putLong(r.baseOffset()).putLong(r.logStartOffset());
     put(out, r.currentLeader());
     put(out, r.message());
+    out.putLong(r.logAppendTimeMs());
   }
 
   static ProduceResponse produceResponse(ByteBuffer in) {
-    return new ProduceResponse(error(in), in.getLong(), in.getLong(), leader(in), text(in));
+    return new ProduceResponse(
+        error(in), in.getLong(), in.getLong(), leader(in), text(in), in.getLong());
   }
 
   static void put(ByteBuffer out, OffsetsForLeaderEpochRequest r) {
@@ -218,12 +220,12 @@ final class WireFormat {
 
   static void put(ByteBuffer out, ListOffsetsResponse r) {
     put(out, r.error());
-    out.putLong(r.offset()).putLong(r.timestamp());
+    out.putLong(r.offset()).putLong(r.timestamp()).putInt(r.leaderEpoch());
     put(out, r.currentLeader());
   }
 
   static ListOffsetsResponse listOffsetsResponse(ByteBuffer in) {
-    return new ListOffsetsResponse(error(in), in.getLong(), in.getLong(), leader(in));
+    return new ListOffsetsResponse(error(in), in.getLong(), in.getLong(), in.getInt(), leader(in));
   }
 
   static void put(ByteBuffer out, DeleteRecordsRequest r) {

@@ -10,7 +10,6 @@ import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.TopicRules;
-import io.tidemark.wire.WireSerializer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -180,7 +179,7 @@ final class ReplicaViews {
             maxBatchBytes(image, config),
             config.retentionBytes(),
             config.retentionMs(),
-            config.timestampAfterMaxMs(),
+            config.timestamps(),
             TopicName.isInternal(topic.name())),
         peers);
   }
@@ -190,8 +189,7 @@ final class ReplicaViews {
    * could not be replicated.
    */
   static int maxBatchBytes(MetadataImage image, TopicConfig config) {
-    int transport = image.smallestMaxMessageBytes() - WireSerializer.OVERHEAD_BYTES;
-    return Math.min(config.maxMessageBytes(), transport);
+    return Math.min(config.maxMessageBytes(), image.maxBatchBytes());
   }
 
   void confirmed(PartitionId partition, PartitionView view) {

@@ -81,6 +81,9 @@ final class TopicChanges {
     request.reset().forEach(configs::remove);
     configs.putAll(request.set());
     String problem = TopicConfig.problemOf(configs);
+    if (problem == null) {
+      problem = TopicConfig.sizeProblemOf(request.set(), changes.image().maxBatchBytes());
+    }
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
     }

@@ -115,6 +115,9 @@ public final class TopicCreation {
           request.name());
     }
     String problem = TopicConfig.problemOf(request.configs());
+    if (problem == null && !TopicName.isInternal(request.name())) {
+      problem = TopicConfig.sizeProblemOf(request.configs(), changes.image().maxBatchBytes());
+    }
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
     }

@@ -12,6 +12,7 @@ import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.wire.WireSerializer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -169,6 +170,11 @@ public record MetadataImage(
         .mapToInt(Broker::maxMessageBytes)
         .min()
         .orElse(Integer.MAX_VALUE);
+  }
+
+  /** The size of the largest batch that the transport of every broker can carry. */
+  public int maxBatchBytes() {
+    return smallestMaxMessageBytes() - WireSerializer.OVERHEAD_BYTES;
   }
 
   /** The same metadata at another offset. */

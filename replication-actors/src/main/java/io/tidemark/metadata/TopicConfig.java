@@ -1,5 +1,6 @@
 package io.tidemark.metadata;
 
+import io.tidemark.wire.WireSerializer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,8 +20,6 @@ import java.util.regex.Pattern;
  * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
  *     keeps all
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
- * @param timestampAfterMaxMs maximum distance of a record's timestamp ahead of the leader's clock;
- *     {@link #UNLIMITED} allows any timestamp
  */
 public record TopicConfig(
     int minInsyncReplicas,
@@ -28,7 +27,7 @@ public record TopicConfig(
     int maxMessageBytes,
     long retentionBytes,
     long retentionMs,
-    long timestampAfterMaxMs) {
+    TimestampRules timestamps) {
 
   public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
   public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
@@ -37,21 +36,38 @@ public record TopicConfig(
   public static final String RETENTION_TIME = "retention-time";
   public static final String TIMESTAMP_AFTER_MAX = "message-timestamp-after-max";
 
+  public static final String TIMESTAMP_BEFORE_MAX = "message-timestamp-before-max";
+  public static final String TIMESTAMP_TYPE = "message-timestamp-type";
   public static final String CLEANUP_POLICY = "cleanup-policy";
   public static final long UNLIMITED = -1;
 
   /** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
   public static final Set<String> WITHOUT_EFFECT =
       Set.of(
+          "compression.gzip.level",
+          "compression.lz4.level",
           "compression.type",
+          "compression.zstd.level",
           "delete.retention.ms",
+          "errors.deadletterqueue.group.enable",
           "file.delete.delay.ms",
+          "flush.messages",
+          "flush.ms",
+          "follower.replication.throttled.replicas",
           "index.interval.bytes",
+          "leader.replication.throttled.replicas",
+          "local.retention.bytes",
+          "local.retention.ms",
           "max.compaction.lag.ms",
-          "message.timestamp.type",
+          "max.decompressed.message.bytes",
           "min.cleanable.dirty.ratio",
           "min.compaction.lag.ms",
           "preallocate",
+          "remote.copy.lag.bytes",
+          "remote.copy.lag.ms",
+          "remote.log.copy.disable",
+          "remote.log.delete.on.disable",
+          "remote.storage.enable",
           "segment.bytes",
           "segment.index.bytes",
           "segment.jitter.ms",
@@ -60,7 +76,7 @@ public record TopicConfig(
   /**
    * A batch of the metadata log must fit into a message, and has the settings as they are given.
    */
-  private static final int MAX_VALUE_LENGTH = 100;
+  public static final int MAX_VALUE_LENGTH = 100;
 
   /**
    * Allows a record of 1 MiB with the overhead of its batch. Deletes no records unless the topic
@@ -71,8 +87,8 @@ public record TopicConfig(
           2, false, 1_048_576 + 4_096, UNLIMITED, UNLIMITED, TimeUnit.HOURS.toMillis(1));
 
   private static final String NO_LIMIT = "unlimited";
-  private static final long LONGEST_MS = TimeUnit.DAYS.toMillis(36_500);
-  private static final Pattern DURATION = Pattern.compile("(\\d{1,15}) ?(ms|s|m|h|d)");
+
+  private static final Pattern DURATION = Pattern.compile("(\\d{1,19}) ?(ms|s|m|h|d)");
   private static final Map<String, TimeUnit> UNITS =
       Map.of(
           "ms", TimeUnit.MILLISECONDS,
@@ -80,6 +96,23 @@ public record TopicConfig(
           "m", TimeUnit.MINUTES,
           "h", TimeUnit.HOURS,
           "d", TimeUnit.DAYS);
+
+  /** For a topic that keeps the producers' timestamps. */
+  public TopicConfig(
+      int minInsyncReplicas,
+      boolean uncleanLeaderElection,
+      int maxMessageBytes,
+      long retentionBytes,
+      long retentionMs,
+      long timestampAfterMaxMs) {
+    this(
+        minInsyncReplicas,
+        uncleanLeaderElection,
+        maxMessageBytes,
+        retentionBytes,
+        retentionMs,
+        TimestampRules.upTo(timestampAfterMaxMs));
+  }
 
   /**
    * @throws IllegalArgumentException with the setting's name, its value and the allowed values
@@ -90,7 +123,7 @@ public record TopicConfig(
       parsed = parsed.with(entry.getKey(), entry.getValue());
     }
     // There is no compaction. Keeping every record also keeps the last one of each key.
-    return keepsEveryRecord(configs)
+    return keepsEveryRecord(configs) || "".equals(configs.get(CLEANUP_POLICY))
         ? parsed.with(RETENTION_BYTES, NO_LIMIT).with(RETENTION_TIME, NO_LIMIT)
         : parsed;
   }
@@ -131,20 +164,32 @@ public record TopicConfig(
     int largest = maxMessageBytes;
     long bytes = retentionBytes;
     long ms = retentionMs;
-    long afterMax = timestampAfterMaxMs;
+    long beforeMax = timestamps.beforeMaxMs();
+    long afterMax = timestamps.afterMaxMs();
+    boolean logAppendTime = timestamps.logAppendTime();
     switch (key) {
-      case MIN_INSYNC_REPLICAS -> minInsync = (int) number(key, value, 1, 32_767, "");
+      case MIN_INSYNC_REPLICAS -> minInsync = (int) number(key, value, 1, Integer.MAX_VALUE, "");
       case UNCLEAN_LEADER_ELECTION -> unclean = flag(key, value);
-      case MAX_MESSAGE_BYTES -> largest = (int) number(key, value, 1_024, 1_073_741_824, "");
+      case MAX_MESSAGE_BYTES -> largest = (int) number(key, value, 0, Integer.MAX_VALUE, "");
       case RETENTION_BYTES -> bytes = retentionBytes(key, value);
       case RETENTION_TIME -> ms = duration(key, value);
       case TIMESTAMP_AFTER_MAX -> afterMax = duration(key, value);
       case CLEANUP_POLICY ->
-          oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact");
-      case "message.timestamp.type" -> oneOf(key, value, "CreateTime");
+          oneOf(key, value, "delete", "compact", "compact,delete", "delete,compact", "");
+      case TIMESTAMP_BEFORE_MAX -> beforeMax = duration(key, value);
+      case TIMESTAMP_TYPE -> {
+        oneOf(key, value, "CreateTime", "LogAppendTime");
+        logAppendTime = value.equals("LogAppendTime");
+      }
       default -> requireKnown(key, value);
     }
-    return new TopicConfig(minInsync, unclean, largest, bytes, ms, afterMax);
+    return new TopicConfig(
+        minInsync,
+        unclean,
+        largest,
+        bytes,
+        ms,
+        new TimestampRules(beforeMax, afterMax, logAppendTime));
   }
 
   private static void requireKnown(String key, String value) {
@@ -160,20 +205,22 @@ public record TopicConfig(
               RETENTION_BYTES,
               RETENTION_TIME,
               TIMESTAMP_AFTER_MAX,
+              TIMESTAMP_BEFORE_MAX,
+              TIMESTAMP_TYPE,
               CLEANUP_POLICY));
     }
   }
 
   private static void oneOf(String key, String value, String... allowed) {
     if (!List.of(allowed).contains(value)) {
-      throw refused(key, value, String.join(" or ", allowed));
+      throw refused(key, value, "'" + String.join("' or '", allowed) + "'");
     }
   }
 
   private static long retentionBytes(String key, String value) {
     return value.equals(NO_LIMIT)
         ? UNLIMITED
-        : number(key, value, 1, Long.MAX_VALUE, ", or " + NO_LIMIT);
+        : number(key, value, 0, Long.MAX_VALUE, ", or " + NO_LIMIT);
   }
 
   private static long duration(String key, String value) {
@@ -183,11 +230,10 @@ public record TopicConfig(
     Matcher duration = DURATION.matcher(value);
     long ms =
         duration.matches()
-            ? UNITS.get(duration.group(2)).toMillis(Long.parseLong(duration.group(1)))
+            ? UNITS.get(duration.group(2)).toMillis(Long.parseUnsignedLong(duration.group(1)))
             : -1;
-    if (ms < 1 || ms > LONGEST_MS) {
-      throw refused(
-          key, value, "1 ms to 36500 d, as a number and ms, s, m, h or d; or " + NO_LIMIT);
+    if (ms < 0) {
+      throw refused(key, value, "a number from 0, and ms, s, m, h or d; or " + NO_LIMIT);
     }
     return ms;
   }
@@ -214,5 +260,25 @@ public record TopicConfig(
 
   private static IllegalArgumentException refused(String key, String value, String allowed) {
     return new IllegalArgumentException("%s = %s; allowed: %s".formatted(key, value, allowed));
+  }
+
+  /**
+   * Describes why the brokers cannot apply these valid settings; null if they can. The largest
+   * integer means that the topic has no limit of its own.
+   *
+   * @param transportBytes the largest batch that all brokers can replicate
+   */
+  public static String sizeProblemOf(Map<String, String> configs, int transportBytes) {
+    int asked = Integer.parseInt(configs.getOrDefault(MAX_MESSAGE_BYTES, "0"));
+    if (asked <= transportBytes || asked == Integer.MAX_VALUE) {
+      return null;
+    }
+    return ("%s = %d, but the nodes can replicate batches of at most %d bytes; on all nodes and native clients, set"
+            + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to at least %d MiB")
+        .formatted(
+            MAX_MESSAGE_BYTES,
+            asked,
+            transportBytes,
+            ((long) asked + WireSerializer.OVERHEAD_BYTES >> 20) + 1);
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogState;
 import io.tidemark.log.ProducerStates;
 import io.tidemark.log.ProducerStates.Verdict;
+import io.tidemark.metadata.TimestampRules;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.CorruptRecordException;
@@ -34,7 +35,12 @@ final class PendingProduces {
   private static final int MAX_WAITING = 10_000;
 
   private record Waiting(
-      long token, Acks acks, long baseOffset, long endOffset, long deadlineNanos) {}
+      long token,
+      Acks acks,
+      long baseOffset,
+      long endOffset,
+      long logAppendTimeMs,
+      long deadlineNanos) {}
 
   private final LeaderCore leader;
   private final InSyncReplicas isr;
@@ -89,9 +95,11 @@ final class PendingProduces {
           batches.size() + " batches, but a produce request must have exactly 1",
           step);
     } catch (RecordTooLargeException e) {
-      fail(token, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage(), step);
+      String remedy =
+          "; raise the topic's max-message-bytes, or Akka's frame size if that is lower";
+      fail(token, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage() + remedy, step);
     } catch (CorruptRecordException e) {
-      fail(token, ErrorCode.CORRUPT_MESSAGE, e.getMessage(), step);
+      fail(token, e.error(), e.getMessage(), step);
     }
     return null;
   }
@@ -103,7 +111,7 @@ final class PendingProduces {
 
   void appendMarker(long token, RecordBatch marker, Step step) {
     if (requireMinInsync(token, step)) {
-      accept(token, Acks.ALL, marker, step);
+      accept(token, Acks.ALL, marker, -1, step);
     }
   }
 
@@ -123,7 +131,6 @@ final class PendingProduces {
     long token = ask.token();
     RecordBatch batch = write.batch();
     Acks acks = write.request().acks();
-    TopicRules topic = isr.view().topic();
     if (acks == Acks.ALL && !requireMinInsync(token, step)) {
       return;
     }
@@ -142,18 +149,27 @@ final class PendingProduces {
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
-    } else if (topic.isTooFarAhead(batch.maxTimestamp(), ask.wallClockMs())) {
-      String message =
-          "timestamp %d is more than %d ms ahead of the leader's clock (%d); check the record's timestamp and both clocks"
-              .formatted(batch.maxTimestamp(), topic.timestampAfterMaxMs(), ask.wallClockMs());
-      fail(token, ErrorCode.INVALID_TIMESTAMP, message, step);
     } else {
-      accept(token, acks, batch, step);
+      applyTimestampRules(token, acks, batch, ask.wallClockMs(), step);
     }
   }
 
-  private void accept(long token, Acks acks, RecordBatch batch, Step step) {
-    if (pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes()
+  private void applyTimestampRules(
+      long token, Acks acks, RecordBatch batch, long wallClockMs, Step step) {
+    TimestampRules rules = isr.view().topic().timestamps();
+    String problem = rules.problemOf(batch, wallClockMs);
+    if (problem != null) {
+      fail(token, ErrorCode.INVALID_TIMESTAMP, problem, step);
+    } else if (rules.logAppendTime()) {
+      accept(token, acks, batch.withLogAppendTime(wallClockMs), wallClockMs, step);
+    } else {
+      accept(token, acks, batch, -1, step);
+    }
+  }
+
+  private void accept(long token, Acks acks, RecordBatch batch, long logAppendTimeMs, Step step) {
+    // A batch above the limit passes alone. Otherwise it could never be written.
+    if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
         || forAll.size() + forLeader.size() >= MAX_WAITING) {
       String message =
           "the leader's disk is too slow: %d bytes and %d requests are waiting; nothing was written"
@@ -165,18 +181,24 @@ final class PendingProduces {
     producers = producers.append(batch, baseOffset, leader.highWatermark());
     gathered.add(batch);
     pendingBytes += batch.sizeInBytes();
-    waitFor(token, acks, baseOffset, gathered.endOffset(), step);
+    long deadline = step.now() + ACKS_TIMEOUT_NANOS;
+    waitFor(
+        new Waiting(token, acks, baseOffset, gathered.endOffset(), logAppendTimeMs, deadline),
+        step);
     flush(step);
   }
 
   void waitFor(long token, Acks acks, long baseOffset, long end, Step step) {
 
-    Waiting waiting = new Waiting(token, acks, baseOffset, end, step.now() + ACKS_TIMEOUT_NANOS);
+    waitFor(new Waiting(token, acks, baseOffset, end, -1, step.now() + ACKS_TIMEOUT_NANOS), step);
+  }
+
+  private void waitFor(Waiting waiting, Step step) {
     if (holds(waiting)) {
       succeed(waiting, step);
-    } else if (acks == Acks.LEADER) {
+    } else if (waiting.acks() == Acks.LEADER) {
       forLeader.add(waiting);
-    } else if (acks == Acks.ALL) {
+    } else if (waiting.acks() == Acks.ALL) {
       forAll.add(waiting);
     }
   }
@@ -232,7 +254,12 @@ final class PendingProduces {
     step.answer(
         waiting.token(),
         new ProduceResponse(
-            ErrorCode.NONE, waiting.baseOffset(), log.startOffset(), leader.currentLeader(), ""));
+            ErrorCode.NONE,
+            waiting.baseOffset(),
+            log.startOffset(),
+            leader.currentLeader(),
+            "",
+            waiting.logAppendTimeMs()));
   }
 
   void timePassed(Step step) {

@@ -418,7 +418,8 @@ public final class LeaderCore {
     step.answer(
         token,
         error == ErrorCode.NONE
-            ? ListOffsetsResponse.of(offset, currentLeader())
+            ? new ListOffsetsResponse(
+                error, offset, -1, writer.log().epochs().epochAt(offset), currentLeader())
             : ListOffsetsResponse.failed(error, currentLeader()));
   }
 

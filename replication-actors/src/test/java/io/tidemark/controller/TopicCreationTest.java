@@ -115,7 +115,7 @@ class TopicCreationTest {
                 TopicConfig.MAX_MESSAGE_BYTES,
                 "many",
                 TopicConfig.RETENTION_BYTES,
-                "0",
+                "-1",
                 TopicConfig.RETENTION_TIME,
                 "7 weeks",
                 TopicConfig.TIMESTAMP_AFTER_MAX,

@@ -270,7 +270,7 @@ class PartitionTransactionsTest {
         ErrorCode.INVALID_REQUEST,
         s.ask(new ProduceRequest(good.partition(), -1, Acks.LEADER, good.batches(), a)).error());
     assertEquals(
-        ErrorCode.CORRUPT_MESSAGE,
+        ErrorCode.INVALID_RECORD,
         s.ask(good.withBatches(s.marker(a, true, 0).marker().batch(0).buffer())).error());
     assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, s.ask(s.request(a, 1, 5, "gap")).error());
   }

@@ -114,7 +114,7 @@ public record TidemarkSettings(
                     "tidemark.controller.leader-balance-interval",
                     Duration.ofSeconds(1),
                     Duration.ofHours(1))),
-            topicDefaults(read)),
+            topicDefaults(read, frame)),
         replication(read, frame),
         GroupSettings.DEFAULT.withOffsetsRetention(
             read.millis(
@@ -130,10 +130,18 @@ public record TidemarkSettings(
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"));
   }
 
-  private static Map<String, String> topicDefaults(SettingsReader read) {
+  private static Map<String, String> topicDefaults(SettingsReader read, int frame) {
     Map<String, String> defaults = read.all("tidemark.topic-defaults");
     try {
-      TopicConfig.parse(defaults);
+      // Akka's default frames are too small for the usual limit. That is only a warning.
+      int usual = TopicConfig.DEFAULT.maxMessageBytes();
+      String problem =
+          TopicConfig.parse(defaults).maxMessageBytes() <= usual
+              ? null
+              : TopicConfig.sizeProblemOf(defaults, frame - WireSerializer.OVERHEAD_BYTES);
+      if (problem != null) {
+        throw new IllegalArgumentException(problem);
+      }
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("tidemark.topic-defaults: " + e.getMessage(), e);
     }

@@ -2,6 +2,7 @@ package io.tidemark.kafka.admin;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.QuorumDescription;
+import io.tidemark.kafka.common.AuthorizedOperations;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
@@ -67,6 +68,9 @@ public final class ClusterRequests {
         new DescribeClusterResponseData()
             .setClusterId(String.valueOf(image.clusterId()))
             .setControllerId(brokerId);
+    if (request.data().includeClusterAuthorizedOperations()) {
+      response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(broker, caller));
+    }
     if (request.data().endpointType() != response.endpointType()) {
       response
           .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
@@ -81,7 +85,7 @@ public final class ClusterRequests {
                     .setBrokerId(it.id())
                     .setHost(Topics.hostOf(it))
                     .setPort(Topics.portOf(it))
-                    .setRack(it.rack().isEmpty() ? null : it.rack())
+                    .setRack(Topics.rackOf(it))
                     .setIsFenced(it.fenced()));
       }
     }

@@ -5,7 +5,6 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.kafka.common.Steps;
-import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
@@ -20,7 +19,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -35,7 +36,6 @@ import org.apache.kafka.common.requests.AlterConfigsResponse;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
-import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
@@ -64,6 +64,9 @@ public final class ConfigRequests {
       DescribeConfigsResult result = describe(asked, caller);
       if (asked.configurationKeys() != null && !asked.configurationKeys().isEmpty()) {
         result.configs().removeIf(it -> !asked.configurationKeys().contains(it.name()));
+      }
+      if (!request.data().includeDocumentation()) {
+        result.configs().forEach(it -> it.setDocumentation(null));
       }
       if (!request.data().includeSynonyms()) {
         result.configs().forEach(it -> it.setSynonyms(List.of()));
@@ -94,38 +97,9 @@ public final class ConfigRequests {
           : result.setConfigs(TopicSettings.describe(topic));
     }
     if (asked.resourceType() == ConfigResource.Type.BROKER.id() && !name.isEmpty()) {
-      ofBroker()
-          .forEach(
-              (key, value) ->
-                  result
-                      .configs()
-                      .add(
-                          TopicSettings.entry(
-                                  key, value.toString(), ConfigSource.STATIC_BROKER_CONFIG)
-                              .setReadOnly(true)));
+      result.setConfigs(BrokerSettings.describe(brokerId, settings, broker.image()));
     }
     return result;
-  }
-
-  /** The settings that clients base decisions on. */
-  private Map<String, Object> ofBroker() {
-    return Map.of(
-        "node.id",
-        brokerId,
-        "broker.id",
-        brokerId,
-        "advertised.listeners",
-        settings.security().protocol() + "://" + settings.advertisedAddress(),
-        "auto.create.topics.enable",
-        settings.autoCreateTopics(),
-        "delete.topic.enable",
-        true,
-        "num.partitions",
-        1,
-        "default.replication.factor",
-        Topics.defaultReplicas(broker.image()),
-        "log.cleanup.policy",
-        "delete");
   }
 
   /** Changes single settings (KIP-339). */
@@ -153,9 +127,13 @@ public final class ConfigRequests {
       AlterConfigsResource asked, boolean validateOnly, Caller caller) {
     Map<String, String> set = new HashMap<>();
     List<String> reset = new ArrayList<>();
-    for (AlterableConfig change : asked.configs()) {
-      reset.add(TopicSettings.nameOf(change.name()));
-      TopicSettings.put(change.name(), valueAfter(change, asked.resourceName()), set);
+    try {
+      for (AlterableConfig change : asked.configs()) {
+        reset.add(TopicSettings.nameOf(change.name()));
+        TopicSettings.put(change.name(), valueAfter(change, asked.resourceName()), set);
+      }
+    } catch (ConfigException e) {
+      return ControllerCalls.refused(Errors.INVALID_CONFIG, e.getMessage());
     }
     return ask(
         asked.resourceType(),
@@ -173,11 +151,13 @@ public final class ConfigRequests {
     if (operation == OpType.SET || topic == null) {
       return change.value();
     }
+    TopicSettings.requireList(change.name());
     Set<String> items =
         new LinkedHashSet<>(
             List.of(TopicSettings.valuesOf(topic).getOrDefault(change.name(), "").split(",")));
     List.of(change.value().split(","))
         .forEach(operation == OpType.APPEND ? items::add : items::remove);
+    items.remove("");
     return String.join(",", items);
   }
 
@@ -186,12 +166,8 @@ public final class ConfigRequests {
     var response = new AlterConfigsResponseData();
     Steps steps = new Steps();
     for (var asked : request.data().resources()) {
-      Map<String, String> set = new HashMap<>();
-      asked.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), set));
-      List<String> reset = List.copyOf(ownOf(asked.resourceName(), broker.image()).keySet());
-      var change = new AlterTopicConfigs(asked.resourceName(), set, reset, request.validateOnly());
       steps.add(
-          () -> ask(asked.resourceType(), change, caller),
+          () -> replace(asked, request.validateOnly(), caller),
           error ->
               response
                   .responses()
@@ -203,6 +179,21 @@ public final class ConfigRequests {
                           .setErrorMessage(error.message())));
     }
     return steps.then(() -> new AlterConfigsResponse(response));
+  }
+
+  private CompletableFuture<ApiError> replace(
+      AlterConfigsRequestData.AlterConfigsResource asked, boolean validateOnly, Caller caller) {
+    Map<String, String> set = new HashMap<>();
+    try {
+      asked.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), set));
+    } catch (ConfigException e) {
+      return ControllerCalls.refused(Errors.INVALID_CONFIG, e.getMessage());
+    }
+    List<String> reset = List.copyOf(ownOf(asked.resourceName(), broker.image()).keySet());
+    return ask(
+        asked.resourceType(),
+        new AlterTopicConfigs(asked.resourceName(), set, reset, validateOnly),
+        caller);
   }
 
   private CompletableFuture<ApiError> ask(byte type, AlterTopicConfigs change, Caller caller) {

@@ -5,10 +5,12 @@ import io.tidemark.kafka.common.Steps;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
+import java.io.File;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -18,7 +20,25 @@ import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 
 /** The sizes of this broker's replicas. A broker has one directory. */
-public record LogDirRequests(int brokerId, BrokerApi broker, String directory) {
+public final class LogDirRequests {
+  /** In bytes. */
+  private record Space(long total, long usable) {
+    static final Space UNKNOWN = new Space(-1, -1);
+  }
+
+  private static final long MAX_WAIT_SECONDS = 5;
+
+  private final int brokerId;
+  private final BrokerApi broker;
+  private final String directory;
+  private CompletableFuture<Space> measuring = CompletableFuture.completedFuture(Space.UNKNOWN);
+
+  public LogDirRequests(int brokerId, BrokerApi broker, String directory) {
+    this.brokerId = brokerId;
+    this.broker = broker;
+    this.directory = directory;
+  }
+
   public CompletableFuture<AbstractResponse> answer(DescribeLogDirsRequest request, Caller caller) {
     MetadataImage image = broker.image();
     Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
@@ -40,10 +60,28 @@ public record LogDirRequests(int brokerId, BrokerApi broker, String directory) {
     }
     var result =
         new DescribeLogDirsResult().setLogDir(directory).setTopics(List.copyOf(topics.values()));
+    steps.add(this::space, it -> result.setTotalBytes(it.total()).setUsableBytes(it.usable()));
     return steps.then(
         () ->
             new DescribeLogDirsResponse(
                 new DescribeLogDirsResponseData().setResults(List.of(result))));
+  }
+
+  /** A disk that hangs blocks one thread, and not the one that serves the clients. */
+  private synchronized CompletableFuture<Space> space() {
+    if (measuring.isDone()) {
+      measuring =
+          CompletableFuture.supplyAsync(
+              () ->
+                  new Space(
+                      new File(directory).getTotalSpace(), new File(directory).getUsableSpace()),
+              task -> {
+                Thread thread = new Thread(task, "tidemark-kafka-disk-space");
+                thread.setDaemon(true);
+                thread.start();
+              });
+    }
+    return measuring.copy().completeOnTimeout(Space.UNKNOWN, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
   private static boolean isAsked(DescribeLogDirsRequest request, String topic, int partition) {

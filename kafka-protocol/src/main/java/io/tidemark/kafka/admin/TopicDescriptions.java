@@ -3,6 +3,7 @@ package io.tidemark.kafka.admin;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.PartitionState;
+import io.tidemark.kafka.common.AuthorizedOperations;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.kafka.partition.MetadataRequests;
 import io.tidemark.metadata.MetadataImage;
@@ -63,6 +64,7 @@ public final class TopicDescriptions {
         continue;
       }
       described.setTopicId(Topics.idOf(topic)).setIsInternal(TopicName.isInternal(name));
+      described.setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(broker, caller, name));
       int next = name.equals(cursor.topicName()) ? Math.max(0, cursor.partitionIndex()) : 0;
       for (; next < topic.partitions() && left > 0; next++, left--) {
         described.partitions().add(describe(new PartitionId(topic.id(), next), image));

@@ -4,6 +4,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaErrors;
+import io.tidemark.kafka.common.NewTopics;
 import io.tidemark.kafka.common.Steps;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.MetadataImage;
@@ -23,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
@@ -56,10 +58,12 @@ public final class TopicRequests {
   private static final int DEFAULT = -1;
 
   private final BrokerApi broker;
+  private final NewTopics defaults;
   private final ControllerCalls controller;
 
-  public TopicRequests(BrokerApi broker) {
+  public TopicRequests(BrokerApi broker, NewTopics defaults) {
     this.broker = broker;
+    this.defaults = defaults;
     this.controller = new ControllerCalls(broker);
   }
 
@@ -69,7 +73,8 @@ public final class TopicRequests {
     for (CreatableTopic topic : request.data().topics()) {
       steps.add(
           () -> create(topic, request.data().validateOnly(), caller),
-          error -> response.topics().add(created(topic.name(), error, caller)));
+          error ->
+              response.topics().add(created(topic, request.data().validateOnly(), error, caller)));
     }
     return steps.then(() -> new CreateTopicsResponse(response));
   }
@@ -84,37 +89,78 @@ public final class TopicRequests {
       }
       assignment.add(topic.assignments().find(i).brokerIds());
     }
-    int partitions =
-        topic.numPartitions() == DEFAULT ? Math.max(1, assignment.size()) : topic.numPartitions();
-    int replicas = topic.replicationFactor();
-    if (replicas == DEFAULT) {
-      replicas =
-          assignment.isEmpty() ? Topics.defaultReplicas(broker.image()) : assignment.get(0).size();
+    Map<String, String> configs;
+    try {
+      configs = configsOf(topic);
+    } catch (ConfigException e) {
+      return ControllerCalls.refused(Errors.INVALID_CONFIG, e.getMessage());
     }
-    Map<String, String> configs = new HashMap<>();
-    topic.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), configs));
     UUID id = UUID.randomUUID();
     return controller.ask(
         caller,
-        new CreateTopic(id, topic.name(), partitions, replicas, configs, assignment, validateOnly),
+        new CreateTopic(
+            id,
+            topic.name(),
+            partitionsOf(topic),
+            replicasOf(topic),
+            configs,
+            assignment,
+            validateOnly),
         image -> image.topicsById().containsKey(id));
   }
 
-  private CreatableTopicResult created(String name, ApiError error, Caller caller) {
+  private static Map<String, String> configsOf(CreatableTopic topic) {
+    Map<String, String> configs = new HashMap<>();
+    topic.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), configs));
+    return configs;
+  }
+
+  private int partitionsOf(CreatableTopic topic) {
+    if (topic.numPartitions() != DEFAULT) {
+      return topic.numPartitions();
+    }
+    return topic.assignments().isEmpty() ? defaults.partitions() : topic.assignments().size();
+  }
+
+  private int replicasOf(CreatableTopic topic) {
+    if (topic.replicationFactor() != DEFAULT) {
+      return topic.replicationFactor();
+    }
+    return topic.assignments().isEmpty()
+        ? defaults.replicas(broker.image())
+        : topic.assignments().find(0).brokerIds().size();
+  }
+
+  /** The topic as it would be, with this node's defaults. */
+  private Topic validated(CreatableTopic asked) {
+    return new Topic(
+            asked.name(),
+            new UUID(0, 0),
+            partitionsOf(asked),
+            Map.of(),
+            defaults.configs(),
+            TopicConfig.DEFAULT)
+        .withConfigs(configsOf(asked));
+  }
+
+  private CreatableTopicResult created(
+      CreatableTopic asked, boolean validateOnly, ApiError error, Caller caller) {
+    String name = asked.name();
     var result =
         new CreatableTopicResult()
             .setName(name)
             .setErrorCode(error.error().code())
             .setErrorMessage(error.message());
-    MetadataImage image = broker.image();
-    Topic topic = image.topicsByName().get(name);
     if (error.is(Errors.TOPIC_ALREADY_EXISTS)) {
       // Scripts look for Kafka's text.
       return result.setErrorMessage("Topic '%s' already exists.".formatted(name));
     }
-    if (error.isFailure() || topic == null) {
+    if (error.isFailure()) {
       return result;
     }
+    // This node may not have the new metadata yet.
+    Topic known = validateOnly ? null : broker.image().topicsByName().get(name);
+    Topic topic = known == null ? validated(asked) : known;
     result.setTopicId(Topics.idOf(topic));
     if (!broker.allows(caller, Access.topic(Operation.DESCRIBE_CONFIGS, name))) {
       return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
@@ -131,8 +177,7 @@ public final class TopicRequests {
     }
     return result
         .setNumPartitions(topic.partitions())
-        .setReplicationFactor(
-            (short) image.partition(new PartitionId(topic.id(), 0)).replicationFactor());
+        .setReplicationFactor((short) replicasOf(asked));
   }
 
   public CompletableFuture<AbstractResponse> delete(DeleteTopicsRequest request, Caller caller) {

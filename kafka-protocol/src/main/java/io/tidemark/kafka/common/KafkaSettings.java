@@ -19,19 +19,21 @@ import java.util.regex.Pattern;
  * @param port to listen on, 0 to leave the port closed
  * @param host the address to listen on
  * @param advertisedHost by which clients reach this node
- * @param autoCreateTopics whether a topic that a client asks for is created
+ * @param newTopics the defaults for topics that clients create
  * @param maxConnections in all and per address
  * @param security who may connect
  * @param directory the node's storage directory, which tools show
+ * @param node the node's other settings, some of which tools show
  */
 public record KafkaSettings(
     int port,
     String host,
     String advertisedHost,
-    boolean autoCreateTopics,
+    NewTopics newTopics,
     ConnectionLimits.Maximum maxConnections,
     Security security,
-    String directory) {
+    String directory,
+    Config node) {
   private static final String PATH = "tidemark.kafka.";
   private static final String DIRECTORY = "tidemark.storage.directory";
   private static final Pattern USER = Pattern.compile("([\\w-]+):(.+)");
@@ -48,12 +50,17 @@ public record KafkaSettings(
             read.number(PATH + "port", 0, 65_535),
             host,
             advertised.isEmpty() ? host : advertised,
-            isOn(read, "auto-create-topics"),
+            new NewTopics(
+                isOn(read, "auto-create-topics"),
+                read.number(PATH + "num-partitions", 1, 10_000),
+                read.number(PATH + "default-replication-factor", 1, 32_767),
+                read.all("tidemark.topic-defaults")),
             ConnectionLimits.Maximum.from(config, "tidemark.kafka"),
             security(read, config.getStringList(PATH + "users")),
             config.hasPath(DIRECTORY)
                 ? Path.of(config.getString(DIRECTORY)).toAbsolutePath().toString()
-                : "");
+                : "",
+            config);
     if (!settings.security.truststore().isEmpty() && settings.security.keystore().isEmpty()) {
       read.fail(PATH + "tls.keystore", "empty", "the node's own key, when there is a truststore");
     }
@@ -138,5 +145,11 @@ public record KafkaSettings(
 
   public String advertisedAddress() {
     return advertisedHost + ":" + port;
+  }
+
+  /** Without the node's settings, which may contain passwords. */
+  @Override
+  public String toString() {
+    return "Kafka's port " + advertisedAddress();
   }
 }

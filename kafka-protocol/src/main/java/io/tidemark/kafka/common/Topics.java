@@ -10,7 +10,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Finds what clients name, by the topic's name or, in newer versions, by its id. */
 public final class Topics {
-  private static final int DEFAULT_REPLICAS = 3;
 
   private final MetadataImage image;
 
@@ -53,8 +52,15 @@ public final class Topics {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  public static int defaultReplicas(MetadataImage image) {
-    return Math.min(DEFAULT_REPLICAS, Math.max(1, image.brokers().size()));
+  /** Null unless clients can connect to that broker. */
+  public static Broker reachable(MetadataImage image, int id) {
+    Broker broker = image.brokers().get(id);
+    return broker == null || broker.fenced() || broker.kafkaAddress().isEmpty() ? null : broker;
+  }
+
+  /** Null for none. */
+  public static String rackOf(Broker broker) {
+    return broker.rack().isEmpty() ? null : broker.rack();
   }
 
   public static String hostOf(Broker broker) {

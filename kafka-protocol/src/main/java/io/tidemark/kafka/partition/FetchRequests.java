@@ -2,6 +2,7 @@ package io.tidemark.kafka.partition;
 
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.common.Topics;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
 import java.util.ArrayList;
@@ -24,6 +25,8 @@ import org.apache.kafka.common.requests.FetchRequest;
  */
 public final class FetchRequests {
 
+  private static final int ADDRESSES_VERSION = 16;
+
   private final BrokerApi broker;
 
   public FetchRequests(BrokerApi broker) {
@@ -34,7 +37,12 @@ public final class FetchRequests {
     FetchRequestData data = request.data();
     FetchResponseData response = new FetchResponseData();
     Runnable done =
-        () -> answer.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
+        () -> {
+          if (request.version() >= ADDRESSES_VERSION) {
+            addLeaders(response);
+          }
+          answer.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
+        };
     if (data.sessionId() != 0) {
       response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
       done.run();
@@ -60,6 +68,26 @@ public final class FetchRequests {
       }
     }
     new FetchRound(broker, caller, request, fetches, done).run(failed);
+  }
+
+  /** The addresses of the leaders that the errors name (KIP-951). */
+  private void addLeaders(FetchResponseData response) {
+    for (FetchableTopicResponse topic : response.responses()) {
+      for (PartitionData partition : topic.partitions()) {
+        int id = partition.currentLeader().leaderId();
+        Broker leader = id < 0 ? null : Topics.reachable(broker.image(), id);
+        if (leader != null && response.nodeEndpoints().find(id) == null) {
+          response
+              .nodeEndpoints()
+              .add(
+                  new FetchResponseData.NodeEndpoint()
+                      .setNodeId(id)
+                      .setHost(Topics.hostOf(leader))
+                      .setPort(Topics.portOf(leader))
+                      .setRack(Topics.rackOf(leader)));
+        }
+      }
+    }
   }
 
   private static PartitionData empty(int partition) {

@@ -3,8 +3,12 @@ package io.tidemark.kafka.partition;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
 import io.tidemark.security.Caller;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * The work on one fetch request. It reads what is there, one partition after the other, until the
  * response is large enough (KIP-74). While there is too little, it waits until one of them has
- * more, and reads that one again.
+ * more, and reads that one again. It does not wait while a partition has more than it may return.
  *
  * <p>Answers come on any thread, but one at a time: each step asks for one thing only.
  */
@@ -159,13 +163,35 @@ final class FetchRound {
             -1,
             request.rackId(),
             isolation,
-            true),
+            !mustSeeBatches()),
         fetched -> {
-          fetch.put(fetched, version);
-          found += fetched.sizeInBytes();
-          hasNews |= isNews(fetch.response());
+          // Only the first batch of a response may exceed the limits.
+          boolean fits = found == 0 || fetched.sizeInBytes() <= largest;
+          FetchResponse taken =
+              fits ? fetched : fetched.withRecords(ByteBuffer.allocate(0), List.of());
+          fetch.put(taken, version);
+          found += taken.sizeInBytes();
+          hasNews |= isNews(fetch.response()) || !fits || hasMore(fetched);
           then.run();
         });
+  }
+
+  /** Batches that go from a file to the socket do not show where they end. */
+  private boolean mustSeeBatches() {
+    return request.minBytes() > 1 && fetches.size() > 1;
+  }
+
+  /** Returns whether the limits have cut this answer short, so that a wait would add nothing. */
+  private boolean hasMore(FetchResponse fetched) {
+    if (!mustSeeBatches() || !fetched.records().hasRemaining()) {
+      return false;
+    }
+    List<RecordBatch> batches = RecordBatches.list(fetched.records());
+    long end =
+        isolation == IsolationLevel.READ_COMMITTED
+            ? fetched.lastStableOffset()
+            : fetched.highWatermark();
+    return batches.get(batches.size() - 1).nextOffset() < end;
   }
 
   /** News that the client needs at once, even without records. */

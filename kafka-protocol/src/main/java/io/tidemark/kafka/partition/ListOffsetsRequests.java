@@ -21,6 +21,9 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 
 /** Where partitions begin and end, and which offset belongs to a time. */
 public final class ListOffsetsRequests {
+  /** From this one on, clients learn the leader epoch of an offset (KIP-320). */
+  private static final int EPOCH_VERSION = 4;
+
   private final BrokerApi broker;
 
   public ListOffsetsRequests(BrokerApi broker) {
@@ -58,7 +61,8 @@ public final class ListOffsetsRequests {
                 partition
                     .setErrorCode(KafkaErrors.codeOf(found.error()))
                     .setOffset(found.offset())
-                    .setTimestamp(found.timestamp());
+                    .setTimestamp(found.timestamp())
+                    .setLeaderEpoch(request.version() >= EPOCH_VERSION ? found.leaderEpoch() : -1);
                 answers.answered();
               });
         }

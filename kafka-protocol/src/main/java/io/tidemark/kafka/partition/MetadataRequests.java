@@ -4,6 +4,8 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.kafka.common.AuthorizedOperations;
+import io.tidemark.kafka.common.NewTopics;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
@@ -39,12 +42,12 @@ public final class MetadataRequests {
       new RateLimitedLogger(LoggerFactory.getLogger(MetadataRequests.class));
   private final int brokerId;
   private final BrokerApi broker;
-  private final boolean createsTopics;
+  private final NewTopics newTopics;
 
-  public MetadataRequests(int brokerId, BrokerApi broker, boolean createsTopics) {
+  public MetadataRequests(int brokerId, BrokerApi broker, NewTopics newTopics) {
     this.brokerId = brokerId;
     this.broker = broker;
-    this.createsTopics = createsTopics;
+    this.newTopics = newTopics;
   }
 
   public void answer(MetadataRequest request, Caller caller, Consumer<AbstractResponse> answer) {
@@ -52,7 +55,7 @@ public final class MetadataRequests {
     MetadataResponseData response = new MetadataResponseData();
     response.setClusterId(String.valueOf(image.clusterId()));
     for (Broker each : image.brokers().values()) {
-      if (isReachable(each)) {
+      if (Topics.reachable(image, each.id()) != null) {
         response.brokers().add(describe(each));
       }
     }
@@ -63,7 +66,7 @@ public final class MetadataRequests {
           .filter(it -> may(caller, Operation.DESCRIBE, it.name()))
           .forEach(it -> response.topics().add(describe(it, image)));
     } else {
-      boolean mayCreate = createsTopics && request.allowAutoTopicCreation();
+      boolean mayCreate = newTopics.automatic() && request.allowAutoTopicCreation();
       Set<String> named = new HashSet<>();
       for (MetadataRequestTopic asked : request.data().topics()) {
         Topic topic = new Topics(image).find(asked.name(), asked.topicId());
@@ -83,7 +86,23 @@ public final class MetadataRequests {
         }
       }
     }
+    addAuthorizedOperations(request, caller, response);
     answer.accept(new MetadataResponse(response, request.version()));
+  }
+
+  private void addAuthorizedOperations(
+      MetadataRequest request, Caller caller, MetadataResponseData response) {
+    if (request.data().includeClusterAuthorizedOperations()) {
+      response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(broker, caller));
+    }
+    if (request.data().includeTopicAuthorizedOperations()) {
+      for (MetadataResponseTopic topic : response.topics()) {
+        if (topic.errorCode() == Errors.NONE.code()) {
+          topic.setTopicAuthorizedOperations(
+              AuthorizedOperations.ofTopic(broker, caller, topic.name()));
+        }
+      }
+    }
   }
 
   private boolean may(Caller caller, Operation operation, String topic) {
@@ -97,16 +116,12 @@ public final class MetadataRequests {
         .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
   }
 
-  private static boolean isReachable(Broker broker) {
-    return !broker.fenced() && !broker.kafkaAddress().isEmpty();
-  }
-
   private static MetadataResponseBroker describe(Broker broker) {
     return new MetadataResponseBroker()
         .setNodeId(broker.id())
         .setHost(Topics.hostOf(broker))
         .setPort(Topics.portOf(broker))
-        .setRack(broker.rack().isEmpty() ? null : broker.rack());
+        .setRack(Topics.rackOf(broker));
   }
 
   private static MetadataResponseTopic describe(Topic topic, MetadataImage image) {
@@ -154,7 +169,8 @@ public final class MetadataRequests {
       MetadataRequestTopic asked, boolean mayCreate, Caller caller, MetadataImage image) {
     MetadataResponseTopic topic =
         new MetadataResponseTopic().setName(asked.name()).setTopicId(asked.topicId());
-    if (asked.name() == null || asked.name().isEmpty()) {
+    if (asked.name() == null
+        || (asked.name().isEmpty() && !Uuid.ZERO_UUID.equals(asked.topicId()))) {
       return topic.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
     }
     if (TopicName.problemOf(asked.name()) != null) {
@@ -172,10 +188,11 @@ public final class MetadataRequests {
 
   /** The client asks again until the topic is there. */
   private void create(String topic, Caller caller, MetadataImage image) {
-    int replicas = Topics.defaultReplicas(image);
+
     broker.control(
         caller,
-        new CreateTopic(UUID.randomUUID(), topic, 1, replicas, Map.of()),
+        new CreateTopic(
+            UUID.randomUUID(), topic, newTopics.partitions(), newTopics.replicas(image), Map.of()),
         created -> {
           if (created instanceof Failed failed
               && failed.error() != ErrorCode.TOPIC_ALREADY_EXISTS) {

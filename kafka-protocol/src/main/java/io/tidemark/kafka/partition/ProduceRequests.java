@@ -8,6 +8,7 @@ import io.tidemark.kafka.common.Exchange;
 import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.kafka.common.TransactionCalls;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
@@ -63,7 +64,30 @@ public final class ProduceRequests {
         request,
         caller,
         response,
-        () -> answer.accept(new org.apache.kafka.common.requests.ProduceResponse(response)));
+        () -> {
+          addLeaders(response);
+          answer.accept(new org.apache.kafka.common.requests.ProduceResponse(response));
+        });
+  }
+
+  /** The addresses of the leaders that the errors name (KIP-951). */
+  private void addLeaders(ProduceResponseData response) {
+    for (TopicProduceResponse topic : response.responses()) {
+      for (PartitionProduceResponse partition : topic.partitionResponses()) {
+        int id = partition.currentLeader().leaderId();
+        Broker leader = id < 0 ? null : Topics.reachable(broker.image(), id);
+        if (leader != null && response.nodeEndpoints().find(id) == null) {
+          response
+              .nodeEndpoints()
+              .add(
+                  new ProduceResponseData.NodeEndpoint()
+                      .setNodeId(id)
+                      .setHost(Topics.hostOf(leader))
+                      .setPort(Topics.portOf(leader))
+                      .setRack(Topics.rackOf(leader)));
+        }
+      }
+    }
   }
 
   /** For acks=0: a client that gets no responses looks for new leaders when its connection ends. */
@@ -175,6 +199,7 @@ public final class ProduceRequests {
     response
         .setErrorCode(KafkaErrors.codeOf(written.error()))
         .setBaseOffset(written.baseOffset())
+        .setLogAppendTimeMs(written.logAppendTimeMs())
         .setLogStartOffset(written.logStartOffset());
     if (written.error() != ErrorCode.NONE) {
       response.setErrorMessage(written.message());

@@ -7,6 +7,7 @@ import io.tidemark.broker.BrokerStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
+import io.tidemark.kafka.common.NewTopics;
 import io.tidemark.kafka.group.Members;
 import io.tidemark.kafka.group.OffsetRequests;
 import io.tidemark.metadata.MetadataImage;
@@ -219,7 +220,7 @@ class ResponseVersionsTest {
   void a_metadata_response_is_serializable_in_every_version(short version) {
     MetadataRequestData data = new MetadataRequestData().setTopics(version == 0 ? List.of() : null);
 
-    new MetadataRequests(1, broker, true)
+    new MetadataRequests(1, broker, new NewTopics(true, 1, 1, Map.of()))
         .answer(new MetadataRequest(data, version), CALLER, answer::set);
 
     assertCanBeWritten(ApiKeys.METADATA, version);

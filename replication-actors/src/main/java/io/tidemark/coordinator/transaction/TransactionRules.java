@@ -19,7 +19,6 @@ import java.util.function.LongSupplier;
  * markers of the previous one are committed.
  */
 final class TransactionRules {
-  private static final int MAX_TIMEOUT_MS = 15 * 60_000;
   private static final int MAX_OWNER_LENGTH = 249;
   private static final int MAX_IDS = 100_000;
 
@@ -56,12 +55,12 @@ final class TransactionRules {
 
   private TransactionResponse validate(InitProducer init, boolean isNew) {
 
-    if (init.timeoutMs() <= 0 || init.timeoutMs() > MAX_TIMEOUT_MS) {
+    if (init.timeoutMs() <= 0 || init.timeoutMs() > InitProducer.MAX_TIMEOUT_MS) {
       return failed(
           ErrorCode.INVALID_TRANSACTION_TIMEOUT,
           "invalid transaction timeout of %d ms; allowed: 1 to %d",
           init.timeoutMs(),
-          MAX_TIMEOUT_MS);
+          InitProducer.MAX_TIMEOUT_MS);
     }
     return isNew && store.all().size() >= MAX_IDS
         ? failed(

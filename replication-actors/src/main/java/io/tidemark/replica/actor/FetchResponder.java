@@ -118,7 +118,11 @@ public final class FetchResponder {
     return found == null
         ? find.notFound()
         : new ListOffsetsResponse(
-            ErrorCode.NONE, found.offset(), found.timestamp(), find.notFound().currentLeader());
+            ErrorCode.NONE,
+            found.offset(),
+            found.timestamp(),
+            find.log().epochs().epochAt(found.offset()),
+            find.notFound().currentLeader());
   }
 
   private ListOffsetsResponse lost(ReplicaEffect.FindAndAnswer find, Throwable failure) {

@@ -1,0 +1,49 @@
+package io.tidemark.metadata;
+
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordReader;
+
+/**
+ * The timestamps that a topic accepts (KIP-32, KIP-937).
+ *
+ * @param beforeMaxMs maximum distance of a record's timestamp behind the leader's clock; {@link
+ *     #UNLIMITED} for any
+ * @param afterMaxMs maximum distance ahead of that clock; {@link #UNLIMITED} for any. A record from
+ *     the future would mislead searches by time
+ * @param logAppendTime whether the leader replaces all timestamps with its own time. The limits do
+ *     not apply then
+ */
+public record TimestampRules(long beforeMaxMs, long afterMaxMs, boolean logAppendTime) {
+  public static final long UNLIMITED = -1;
+
+  private static final long NO_TIMESTAMP = -1;
+
+  /** Keeps the producers' timestamps, however old they are. */
+  public static TimestampRules upTo(long afterMaxMs) {
+    return new TimestampRules(UNLIMITED, afterMaxMs, false);
+  }
+
+  /** Describes why a valid batch must be rejected; null if it need not. */
+  public String problemOf(RecordBatch batch, long wallClockMs) {
+    if (logAppendTime) {
+      return null;
+    }
+    long newest = batch.maxTimestamp();
+    if (afterMaxMs != UNLIMITED && newest > wallClockMs && newest - wallClockMs > afterMaxMs) {
+      return problem(newest, afterMaxMs, "ahead of", wallClockMs);
+    }
+    if (beforeMaxMs != UNLIMITED) {
+      for (RecordReader reader = batch.reader(); reader.next(); ) {
+        if (reader.timestamp() != NO_TIMESTAMP && reader.timestamp() < wallClockMs - beforeMaxMs) {
+          return problem(reader.timestamp(), beforeMaxMs, "behind", wallClockMs);
+        }
+      }
+    }
+    return null;
+  }
+
+  private static String problem(long timestamp, long limitMs, String where, long wallClockMs) {
+    return "timestamp %d is more than %d ms %s the leader's clock (%d); check the record's timestamp and both clocks"
+        .formatted(timestamp, limitMs, where, wallClockMs);
+  }
+}
