@@ -39,13 +39,19 @@ public interface Serializer<T> {
     return (topic, data) -> StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(data));
   }
 
-  /** JSON, written by Jackson; {@code java.time} values become ISO 8601 text. */
+  /**
+   * JSON, written by Jackson. It has all fields that are not transient, private ones too. Values of
+   * {@code java.time} become ISO 8601 text. It fails for Scala's options and collections: these
+   * need a mapper with Jackson's Scala module.
+   */
   static <T> Serializer<T> json(Class<T> type) {
     return json(type, Json.MAPPER);
   }
 
   static <T> Serializer<T> json(Class<T> type, ObjectMapper mapper) {
-    ObjectWriter writer = mapper.writerFor(type);
+    // A writer for the declared type would leave out the fields of a subclass.
+    ObjectWriter writer =
+        Json.isPolymorphic(type, mapper) ? mapper.writerFor(type) : mapper.writer();
     return (topic, data) -> ByteBuffer.wrap(writer.writeValueAsBytes(data));
   }
 

@@ -1,5 +1,8 @@
 package io.tidemark.serialization;
 
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Retention;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -184,5 +187,63 @@ class SerializersTest {
 
     assertTrue(failure.getMessage().contains("returned null"), failure.getMessage());
     assertNull(RecordParts.serialize(RecordPart.VALUE, Serializer.string(), "orders", -1, null));
+  }
+
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface Signature {}
+
+  /** Like a Scala case class: private fields, no getters, and an annotation on the class. */
+  @Signature
+  static class Cup {
+    private String tea;
+
+    String tea() {
+      return tea;
+    }
+  }
+
+  static final class LargeCup extends Cup {
+    private int ounces = 20;
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.MINIMAL_CLASS)
+  interface Drink {}
+
+  record Tea(String kind) implements Drink {}
+
+  record Note(scala.Option<String> text) {}
+
+  @Test
+  void json_keeps_private_fields_without_getters() {
+    Cup cup = new Cup();
+    cup.tea = "green";
+
+    assertEquals("green", through(Serializer.json(Cup.class), Deserializer.json(Cup.class), cup).tea());
+  }
+
+  @Test
+  void json_keeps_the_fields_of_a_subclass() throws Exception {
+    ByteBuffer json = Serializer.json(Cup.class).serialize("orders", new LargeCup());
+
+    assertEquals("{\"tea\":null,\"ounces\":20}", UTF_8.decode(json).toString());
+  }
+
+  @Test
+  void json_keeps_the_subtype_of_a_polymorphic_type() {
+    Drink tea = new Tea("green");
+
+    assertEquals(tea, through(Serializer.json(Drink.class), Deserializer.json(Drink.class), tea));
+  }
+
+  @Test
+  void json_rejects_a_scala_option_and_names_the_module_that_it_needs() {
+    Note note = new Note(scala.Option.apply("hot"));
+
+    SerializationException failure =
+        assertThrows(
+            SerializationException.class,
+            () -> RecordParts.serialize(RecordPart.VALUE, Serializer.json(Note.class), "orders", -1, note));
+
+    assertTrue(failure.getMessage().contains("DefaultScalaModule"), failure.getMessage());
   }
 }
