@@ -4,7 +4,6 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -86,7 +85,7 @@ final class ClusterView {
         peers.put(
             broker.id(),
             new Liveness.Peer(
-                broker.incarnation(), new InetSocketAddress(broker.host(), broker.livenessPort())));
+                broker.incarnation(), broker.host(), broker.livenessPort()));
       }
     }
     return peers;

@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal;
 
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import io.tidemark.channel.Connection;
 import io.tidemark.channel.ConnectionTarget;
 import io.tidemark.channel.Connections;
@@ -28,11 +30,12 @@ final class Liveness {
   private static final long FIRST_RETRY_NANOS = 1_000_000;
 
   /** Where the process of one incarnation of a broker listens. */
-  record Peer(UUID incarnation, InetSocketAddress address) {}
+  record Peer(UUID incarnation, String host, int port) {}
 
   private static final class Link {
     private final int broker;
     private final Peer peer;
+    private InetSocketAddress address;
     private Connection connection;
     private boolean wasConnected;
     private boolean isReported;
@@ -45,6 +48,7 @@ final class Liveness {
   }
 
   private final Connections connections;
+  private final Function<Peer, CompletionStage<InetSocketAddress>> resolver;
   private final Listener listener;
   private final BiConsumer<Integer, UUID> died;
 
@@ -54,9 +58,11 @@ final class Liveness {
   private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
 
   /**
+   * @param resolver looks the host up on another thread, because a name server can be slow
    * @param died gets broker and incarnation; it must not block
    */
-  Liveness(Connections connections, BiConsumer<Integer, UUID> died) {
+  Liveness(Connections connections, Function<Peer, CompletionStage<InetSocketAddress>> resolver, BiConsumer<Integer, UUID> died) {
+    this.resolver = resolver;
     this.connections = connections;
     this.died = died;
     this.listener = connections.listen(Port.LIVENESS);
@@ -97,14 +103,32 @@ final class Liveness {
         });
   }
 
+  /**
+   * A process keeps its address, so its name is resolved only until the first connection. Then a
+   * slow name server cannot delay the detection of its end.
+   */
   private void connect(Link link) {
     if (links.get(link.broker) != link) {
       return;
     }
+    if (link.wasConnected) {
+      connect(link, link.address);
+    } else {
+      resolver
+          .apply(link.peer)
+          .thenAccept(address -> connections.schedule(0, () -> connect(link, address)));
+    }
+  }
+
+  private void connect(Link link, InetSocketAddress address) {
+    if (links.get(link.broker) != link) {
+      return;
+    }
+    link.address = address;
     try {
       link.connection =
           connections.connect(
-              new ConnectionTarget(Port.LIVENESS, link.peer.address(), ""),
+              new ConnectionTarget(Port.LIVENESS, address, ""),
               opened -> {
                 opened.keepIdle();
                 dead.remove(link.broker);

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import java.net.InetSocketAddress;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -100,7 +101,7 @@ public final class Node implements Extension {
     this.gate = new RequestGate(new AclAuthorizer(security, view::image), view::topicOf);
     this.replicas = new NodeReplicas(system, settings, storage, view, gate);
     Proxies.forArtery(system);
-    this.liveness = new Liveness(Connections.get(system), this::peerDied);
+    this.liveness = new Liveness(Connections.get(system), this::resolve, this::peerDied);
     DataChannels.get(system).listen(new PeerRequests(replicas.running()::find, view::image));
     this.clientPorts = new ClientPorts(system);
 
@@ -229,6 +230,12 @@ public final class Node implements Extension {
         Props.empty());
   }
 
+  private CompletionStage<InetSocketAddress> resolve(Liveness.Peer peer) {
+    return CompletableFuture.supplyAsync(
+        () -> new InetSocketAddress(peer.host(), peer.port()),
+        system.dispatchers().lookup(DispatcherSelector.blocking()));
+  }
+
   private void peerDied(int brokerId, UUID ended) {
     // Null while the constructor runs.
     if (actor != null) {
@@ -267,7 +274,7 @@ public final class Node implements Extension {
         settings.groups(),
         new PeerLookup(new BrokerActors(system), view::image),
         gate,
-        refusal::complete);
+        reason -> refusal.completeAsync(() -> reason, system.executionContext()));
   }
 
   private void imageChanged(MetadataImage newer) {

@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal;
 
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,6 +30,7 @@ class LivenessTest {
 
   private final BlockingQueue<Death> deaths = new LinkedBlockingQueue<>();
   private final ActorTestKit kit = startSystem();
+  private volatile boolean nameServerHangs;
   private Liveness watcher;
 
   private static ActorTestKit startSystem() {
@@ -39,13 +42,35 @@ class LivenessTest {
   void start() throws IOException {
     watcher =
         new Liveness(
-            Connections.get(kit.system()),
+            Connections.get(kit.system()), this::resolve,
             (broker, incarnation) -> deaths.add(new Death(broker, incarnation)));
   }
 
   @AfterEach
   void stop() {
     kit.shutdownTestKit();
+  }
+
+  private CompletionStage<InetSocketAddress> resolve(Peer peer) {
+    return nameServerHangs
+        ? new CompletableFuture<>()
+        : CompletableFuture.completedFuture(new InetSocketAddress(peer.host(), peer.port()));
+  }
+
+  @Test
+  void a_name_server_that_hangs_does_not_delay_the_detection_of_an_exit() throws Exception {
+    UUID incarnation = UUID.randomUUID();
+    ServerSocket peer = listen(0);
+    Peer known = peerAt(incarnation, peer.getLocalPort());
+    watcher.watch(Map.of(2, known));
+    Socket link = peer.accept();
+    nameServerHangs = true;
+    watcher.watch(Map.of(2, known, 3, peerAt(UUID.randomUUID(), 1)));
+
+    peer.close();
+    link.close();
+
+    assertEquals(new Death(2, incarnation), deaths.poll(60, TimeUnit.SECONDS));
   }
 
   @Test
@@ -66,7 +91,7 @@ class LivenessTest {
       throws Exception {
     UUID incarnation = UUID.randomUUID();
     ActorTestKit other = startSystem();
-    Liveness peer = new Liveness(Connections.get(other.system()), (broker, id) -> {});
+    Liveness peer = new Liveness(Connections.get(other.system()), this::resolve, (broker, id) -> {});
     peer.watch(Map.of(1, peerAt(UUID.randomUUID(), watcher.port())));
     try (ServerSocket probe = listen(0)) {
       watcher.watch(
@@ -122,6 +147,6 @@ class LivenessTest {
   }
 
   private static Peer peerAt(UUID incarnation, int port) {
-    return new Peer(incarnation, new InetSocketAddress(HOST, port));
+    return new Peer(incarnation, HOST, port);
   }
 }
