@@ -7,16 +7,15 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
-import io.tidemark.client.TopicException;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.BufferedReader;
@@ -73,13 +72,10 @@ public final class Orders {
     while (true) {
       try {
         Map<String, String> configs = Map.of("retention-time", "7 d");
-        tidemark.createTopic("orders", 1, 3, configs).toCompletableFuture().get();
+        NewTopic orders = NewTopic.of("orders", 1, 3).withConfigs(configs);
+        tidemark.ensureTopic(orders).toCompletableFuture().get();
         return;
       } catch (ExecutionException e) {
-        if (e.getCause() instanceof TopicException failure
-            && failure.error() == ErrorCode.TOPIC_ALREADY_EXISTS) {
-          return;
-        }
         System.out.println("waiting: " + e.getCause().getMessage());
         Thread.sleep(2_000);
       }

@@ -118,7 +118,7 @@ final class AttackCommand implements Callable<Integer> {
           TidemarkClient.connect(
                   bench.processes().system(),
                   List.of(bench.nodes().clientAddresses().get(before.controllerId() - 1)))
-              .describeTopic(null));
+              .describeCluster());
       bench.progress().report("attacking all nodes");
       attack(bench, attacker, time.warmup());
       compare(bench, attacker, tally, figures);

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import java.util.function.Predicate;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
@@ -41,7 +43,7 @@ final class MetadataClient {
 
   /** Like {@link #ask}, but an error becomes a {@link TopicException}. */
   CompletionStage<ControllerResponse> require(@Nullable String topic, ControllerRequest request) {
-    return ask(topic, request)
+    return ask(topic, request, error -> true)
         .thenApply(
             response -> {
               if (response.error() != ErrorCode.NONE) {
@@ -53,13 +55,13 @@ final class MetadataClient {
 
   /** Only for requests that are safe to repeat. */
   private CompletionStage<ControllerResponse> ask(
-      @Nullable String topic, ControllerRequest request) {
+      @Nullable String topic, ControllerRequest request, Predicate<ErrorCode> isFinal) {
     return RequestRetrier.orFail(
             retrier.any(
                 ControllerAnswered.class,
                 replyTo -> new AskController(0, request, replyTo),
                 ANSWER,
-                answered -> true),
+                answered -> isFinal.test(answered.response().error())),
             silence ->
                 new TopicException(
                     ErrorCode.REQUEST_TIMED_OUT,
@@ -69,13 +71,46 @@ final class MetadataClient {
         .thenApply(ControllerAnswered::response);
   }
 
+  CompletionStage<UUID> ensureTopic(CreateTopic request) {
+    String topic = request.name();
+    // At a cluster's first start, the other brokers may register later.
+    boolean waitsForBrokers = request.replicationFactor() > 0;
+    return ask(topic, request, it -> !waitsForBrokers || it != ErrorCode.INVALID_REPLICATION_FACTOR)
+        .thenCompose(
+            response ->
+                switch (response.error()) {
+                  case NONE -> CompletableFuture.completedFuture(request.topicId());
+                  case TOPIC_ALREADY_EXISTS -> idOf(topic);
+                  default -> throw failure(topic, response);
+                });
+  }
+
+  /** The broker that answers may learn of the topic later than the controller. */
+  private CompletionStage<UUID> idOf(String topic) {
+    return describeTopic(topic, found -> found.topicId() != null || found.error() != ErrorCode.NONE)
+        .thenApply(
+            found -> {
+              UUID id = found.topicId();
+              if (id == null) {
+                throw new TopicException(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, "it was deleted meanwhile");
+              }
+              return id;
+            });
+  }
+
   CompletionStage<TopicDescription> describeTopic(@Nullable String topic) {
+    return describeTopic(topic, found -> true);
+  }
+
+  private CompletionStage<TopicDescription> describeTopic(
+      @Nullable String topic, Predicate<TopicDescribed> isFinal) {
     return RequestRetrier.orFail(
             retrier.any(
                 TopicDescribed.class,
                 replyTo -> new DescribeTopic(topic, replyTo),
                 DESCRIBE,
-                found -> true),
+                isFinal),
             silence -> new TopicException(silence.error(), topic, silence.getMessage()))
         .thenApply(MetadataClient::authorized)
         .thenApply(

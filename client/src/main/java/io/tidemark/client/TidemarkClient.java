@@ -240,11 +240,32 @@ public final class TidemarkClient {
   }
 
   /**
-   * Describes a topic as one of the brokers currently knows it; null describes only the cluster. An
-   * unknown topic has no ID and no partitions. Fails with {@link TopicException} when no broker
-   * answers.
+   * Creates a topic unless it exists. Each node of an application may call it at each start. It
+   * waits up to {@code tidemark.client.api-timeout} for as many brokers as the replication factor
+   * needs. A topic that exists keeps its partitions and settings. Fails with {@link
+   * TopicException}.
+   *
+   * @return the ID of the new or existing topic
    */
-  public CompletionStage<TopicDescription> describeTopic(@Nullable String topic) {
+  public CompletionStage<UUID> ensureTopic(NewTopic topic) {
+    return metadata.ensureTopic(topic.request(false));
+  }
+
+  /**
+   * Describes a topic as one of the brokers currently knows it. An unknown topic has no ID and no
+   * partitions. Fails with {@link TopicException} when no broker answers.
+   */
+  public CompletionStage<TopicDescription> describeTopic(String topic) {
     return metadata.describeTopic(topic);
+  }
+
+  /**
+   * Describes the cluster as one of the brokers currently knows it. Fails with {@link
+   * TopicException} when no broker answers.
+   */
+  public CompletionStage<ClusterDescription> describeCluster() {
+    return metadata
+        .describeTopic(null)
+        .thenApply(it -> new ClusterDescription(it.brokers(), it.unfenced(), it.controllerId()));
   }
 }

@@ -303,7 +303,7 @@ class TidemarkClientTest {
         failureOf(GroupException.class, lonely.admin().describeGroup("billing")),
         UNREACHABLE_ADDRESS);
     assertMessageContains(
-        failureOf(TopicException.class, lonely.describeTopic(null)),
+        failureOf(TopicException.class, lonely.describeCluster()),
         "REQUEST_TIMED_OUT: the cluster");
   }
 

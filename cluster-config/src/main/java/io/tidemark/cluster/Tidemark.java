@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
@@ -87,6 +88,14 @@ public final class Tidemark implements Extension {
    */
   public boolean isReady() {
     return node.isReady();
+  }
+
+  /**
+   * Completes when {@link #isReady} is true for the first time. It has no time limit. It fails with
+   * {@link IllegalStateException} if the actor system ends before.
+   */
+  public CompletionStage<Done> whenReady() {
+    return node.whenReady();
   }
 
   /** Whether this node is the active controller, as far as it knows. Never waits. */

@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import io.tidemark.client.NewTopic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -46,7 +47,7 @@ class EmbeddingExampleTest {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", settings());
     // README: begin
     TidemarkClient tidemark = Tidemark.get(system).client();
-    tidemark.createTopic("orders", 1, 1, Map.of()).toCompletableFuture().join();
+    tidemark.ensureTopic(NewTopic.of("orders", 1, 1)).toCompletableFuture().join();
 
     Producer<String, String> orders =
         Producer.create(

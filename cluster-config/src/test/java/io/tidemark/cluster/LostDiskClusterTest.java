@@ -33,7 +33,7 @@ class LostDiskClusterTest {
       NumberedRecords records = cluster.createTopic("orders", 3);
       List.of("a", "b", "c").forEach(topic -> cluster.createTopic(topic, 4));
       await(records.write(300));
-      int controller = await(cluster.client().describeTopic(null)).controllerId();
+      int controller = await(cluster.client().describeCluster()).controllerId();
       int wiped = controller % LocalCluster.IDS.size() + 1;
       createOn(cluster, "alone", wiped);
       cluster.stop(wiped);

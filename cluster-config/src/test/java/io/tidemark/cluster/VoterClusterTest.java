@@ -28,7 +28,7 @@ class VoterClusterTest {
   void the_controller_is_removed_as_a_voter_and_added_again_under_write_load() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
       NumberedRecords records = cluster.createTopic("orders", 3);
-      int controller = await(cluster.client().describeTopic(null)).controllerId();
+      int controller = await(cluster.client().describeCluster()).controllerId();
 
       await(cluster.client().admin().removeVoter(controller));
       cluster.awaitTopic(null, it -> it.controllerId() >= 0 && it.controllerId() != controller);
@@ -49,7 +49,7 @@ class VoterClusterTest {
   @Test
   void no_removal_of_a_voter_leaves_the_cluster_without_a_controller() {
     try (LocalCluster cluster = new LocalCluster(dir)) {
-      int controller = await(cluster.client().describeTopic(null)).controllerId();
+      int controller = await(cluster.client().describeCluster()).controllerId();
       int dead = controller % 3 + 1;
       int living = 6 - controller - dead;
       cluster.stop(dead);

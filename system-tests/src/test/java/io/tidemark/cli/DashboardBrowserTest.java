@@ -22,7 +22,7 @@ class DashboardBrowserTest {
         Chromium page = new Chromium()) {
       OrdersTopic.create(cluster.start());
       int victim =
-          Math.max(1, BlockingCalls.await(cluster.client().describeTopic(null)).controllerId());
+          Math.max(1, BlockingCalls.await(cluster.client().describeCluster()).controllerId());
       int watcher = victim % 3 + 1;
       cluster.awaitPage(watcher, "/tidemark/api/status", IN_SYNC);
       page.open("http://" + cluster.nodes().httpOf(watcher) + "/tidemark/");

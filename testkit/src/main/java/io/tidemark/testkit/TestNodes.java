@@ -1,5 +1,7 @@
 package io.tidemark.testkit;
 
+import com.typesafe.config.ConfigResolveOptions;
+import java.util.HashMap;
 import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
@@ -32,6 +34,9 @@ final class TestNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TestNodes.class);
   private static final String NAME = "tidemark";
   private static final String HOST = "127.0.0.1";
+  private static final String CLIENT_PORT = "tidemark.ports.client";
+  private static final List<String> OTHER_PORTS =
+      List.of("tidemark.ports.data", "tidemark.ports.liveness", "tidemark.kafka.port");
   private static final long TIMEOUT_SECONDS = 60;
 
   /** Of two systems, the lower id first. */
@@ -40,6 +45,7 @@ final class TestNodes {
   private final Path dir;
   private final Config more;
   private final List<Integer> ports;
+  private final List<Integer> clientPorts;
 
   /** Those that are meant to run. */
   private final Map<Integer, ActorSystem<Void>> running = new ConcurrentHashMap<>();
@@ -53,7 +59,9 @@ final class TestNodes {
   TestNodes(Path dir, int nodes, Config more) {
     this.dir = dir;
     this.more = more;
-    this.ports = FreePorts.find(nodes + 1);
+    List<Integer> free = FreePorts.find(2 * nodes + 1);
+    this.ports = free.subList(0, nodes + 1);
+    this.clientPorts = free.subList(nodes + 1, free.size());
   }
 
   int count() {
@@ -65,11 +73,32 @@ final class TestNodes {
     return ports.stream().skip(1).map(port -> HOST + ":" + port).toList();
   }
 
+  List<String> clientAddresses() {
+    return IntStream.rangeClosed(1, count())
+        .mapToObj(id -> HOST + ":" + portOf(CLIENT_PORT, id, clientPorts.get(id - 1)))
+        .toList();
+  }
+
+  /** The nodes share a host. So a port in the settings is node 1's, and the others follow it. */
+  private int portOf(String setting, int id, int otherwise) {
+    Config resolved = more.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+    int first = resolved.hasPath(setting) ? resolved.getInt(setting) : 0;
+    return first > 0 ? first + id - 1 : otherwise;
+  }
+
+  private Config portsOf(int id) {
+    Map<String, Integer> own = new HashMap<>();
+    own.put(CLIENT_PORT, portOf(CLIENT_PORT, id, clientPorts.get(id - 1)));
+    OTHER_PORTS.forEach(setting -> own.put(setting, portOf(setting, id, 0)));
+    own.values().removeIf(port -> port == 0);
+    return ConfigFactory.parseMap(own);
+  }
+
   private Address address(int id) {
     return new Address("akka", NAME, HOST, ports.get(id));
   }
 
-  private Config config(int id) {
+  Config config(int id) {
     Config own =
         ConfigFactory.parseMap(
             Map.of("akka.remote.artery.canonical.port", ports.get(id), Cuts.TEST_MODE, true));
@@ -91,7 +120,8 @@ final class TestNodes {
                 dir.resolve("node-" + id).toString(),
                 "tidemark.controller.voters",
                 addresses()));
-    return own.withFallback(more)
+    return own.withFallback(portsOf(id))
+        .withFallback(more)
         .withFallback(node)
         .withFallback(light)
         .withFallback(ConfigFactory.parseResources("tidemark-testkit.conf"))

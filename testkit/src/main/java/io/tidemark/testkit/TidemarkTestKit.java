@@ -1,5 +1,7 @@
 package io.tidemark.testkit;
 
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorSystem;
@@ -125,7 +127,7 @@ public final class TidemarkTestKit
     nodes = new TestNodes(directory.path(), size, more);
     try {
       nodes.startAll();
-      await(Tidemark.get(nodes.get(1)).client(), null, found -> found.unfenced().size() == size);
+      await(Tidemark.get(nodes.get(1)).client()::describeCluster, it -> it.unfenced().size() == size);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -179,8 +181,16 @@ public final class TidemarkTestKit
     return nodes().get(checked(id));
   }
 
-  /** {@code host:port} of each node. */
+  /**
+   * {@code host:port} of each node's client port, for {@link TidemarkClient#connect}. They stay the
+   * same after a restart. {@link #cut} and {@link #isolate} do not affect these ports.
+   */
   public List<String> addresses() {
+    return nodes().clientAddresses();
+  }
+
+  /** {@code host:port} of each node's actor system, as in {@code tidemark.controller.voters}. */
+  public List<String> remotingAddresses() {
     return nodes().addresses();
   }
 
@@ -318,16 +328,14 @@ public final class TidemarkTestKit
   }
 
   private TopicDescription await(String topic, Predicate<TopicDescription> condition) {
-    return await(client(), topic, condition);
+    return await(() -> client().describeTopic(topic), condition);
   }
 
   /** Asks again until it holds. */
-  private static TopicDescription await(
-      TidemarkClient client, @Nullable String topic, Predicate<TopicDescription> condition) {
+  private static <T> T await(Supplier<CompletionStage<T>> description, Predicate<T> condition) {
     long until = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
-      TopicDescription found =
-          TestNodes.await(client.describeTopic(topic).exceptionally(failure -> null));
+      T found = TestNodes.await(description.get().exceptionally(failure -> null));
       if (found != null && condition.test(found)) {
         return found;
       }

@@ -122,7 +122,7 @@ class OperatingExamplesTest {
     // docs: ready
     CompletionStage<Boolean> ready =
         node.client()
-            .describeTopic(null)
+            .describeCluster()
             .thenApply(
                 cluster ->
                     cluster.controllerId() >= 0 && cluster.unfenced().contains(node.brokerId()))

@@ -1,5 +1,7 @@
 package io.tidemark.testkit;
 
+import java.util.UUID;
+import io.tidemark.client.NewTopic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -91,7 +93,7 @@ class SingleNodeTest {
     try (Numbers numbers = new Numbers(TIDEMARK, "isolated")) {
       TIDEMARK.isolate(1);
       CompletableFuture<Void> waiting = numbers.write(10);
-      CompletionStage<TopicDescription> pendingDescription =
+      CompletionStage<?> pendingDescription =
           TIDEMARK.client().describeTopic("isolated");
       assertThrows(
           TimeoutException.class,
@@ -110,7 +112,7 @@ class SingleNodeTest {
   void a_client_first_used_during_a_network_partition_is_isolated_too() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       kit.isolate(1);
-      CompletionStage<TopicDescription> pendingDescription = kit.client().describeTopic(null);
+      CompletionStage<TopicDescription> pendingDescription = kit.client().describeCluster();
       assertThrows(
           TimeoutException.class,
           () -> pendingDescription.toCompletableFuture().get(1, TimeUnit.SECONDS));
@@ -216,5 +218,19 @@ class SingleNodeTest {
             .map(ILoggingEvent::getFormattedMessage)
             .toList();
     assertEquals(List.of(), warnings);
+  }
+
+  @Test
+  void a_topic_is_ensured_again_after_a_restart_and_the_kits_address_stays_valid() {
+    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
+      TidemarkClient client = TidemarkClient.connect(kit.system(), kit.addresses());
+      UUID created = TestNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1)));
+      kit.stop(1);
+      kit.restart(1);
+      TestNodes.await(Tidemark.get(kit.node(1)).whenReady());
+
+      assertEquals(created, TestNodes.await(client.ensureTopic(NewTopic.of("orders", 1, 1))));
+      assertEquals(List.of(1), TestNodes.await(client.describeCluster()).unfenced());
+    }
   }
 }

@@ -82,7 +82,7 @@ class ThreeNodesTest {
       TestNodes.await(numbers.write(10));
       assertEquals(20, GroupRun.of(TIDEMARK, group, "deposed", 20).size());
 
-      List<String> onlyDeposed = List.of(TIDEMARK.addresses().get(deposed - 1));
+      List<String> onlyDeposed = List.of(TIDEMARK.remotingAddresses().get(deposed - 1));
       TidemarkClient client = TidemarkClient.connectByRemoting(TIDEMARK.system(), onlyDeposed);
       GroupRun next = new GroupRun(TIDEMARK, client, group, "deposed", 1);
       next.awaitAssigned();

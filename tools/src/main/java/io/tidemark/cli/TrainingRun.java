@@ -84,7 +84,7 @@ public final class TrainingRun {
 
   private static void awaitNodes(TidemarkClient client) throws Exception {
     long until = System.nanoTime() + TIMEOUT_NANOS;
-    while (await(client.describeTopic(null)).unfenced().size() < NODES) {
+    while (await(client.describeCluster()).unfenced().size() < NODES) {
       if (System.nanoTime() - until > 0) {
         throw new IllegalStateException("its nodes did not start within a minute");
       }

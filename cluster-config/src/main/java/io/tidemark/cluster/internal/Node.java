@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import akka.Done;
 import java.net.InetSocketAddress;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
@@ -66,6 +67,7 @@ public final class Node implements Extension {
   private final BrokerApi broker;
   private final FailoverLog failovers = new FailoverLog();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
+  private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
 
   /** Only for {@code Tidemark.get}, which ends the actor system when the start fails. */
@@ -124,6 +126,13 @@ public final class Node implements Extension {
         settings.brokerId(),
         broker,
         security.authorization() ? registered : CompletableFuture.completedFuture(null));
+    system
+        .getWhenTerminated()
+        .thenRun(
+            () ->
+                ready.completeExceptionally(
+                    new IllegalStateException(
+                        "Node %d has ended before it was ready".formatted(settings.brokerId()))));
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeClusterShutdown(),
@@ -167,6 +176,11 @@ public final class Node implements Extension {
   /** Whether the controller has accepted this node, and the node knows a controller. */
   public boolean isReady() {
     return view.isReady();
+  }
+
+  /** Completes when the node is ready for the first time; fails if its system ends before. */
+  public CompletionStage<Done> whenReady() {
+    return ready.copy();
   }
 
   /** Whether this node is the active controller, as far as it knows. Never waits. */
@@ -269,7 +283,7 @@ public final class Node implements Extension {
             settings.brokerId(),
             system.dispatchers().lookup(DispatcherSelector.blocking())),
         this::imageChanged,
-        view::controllerMoved,
+        this::controllerMoved,
         settings.voters().size(),
         settings.groups(),
         new PeerLookup(new BrokerActors(system), view::image),
@@ -283,6 +297,19 @@ public final class Node implements Extension {
       acceptStart(newer.clusterId());
     }
     liveness.watch(view.peersIn(newer));
+    reportReady();
+  }
+
+  private void controllerMoved(String controller) {
+    view.controllerMoved(controller);
+    reportReady();
+  }
+
+  /** On another thread: an application's callbacks must not run in the broker's actor. */
+  private void reportReady() {
+    if (!ready.isDone() && view.isReady()) {
+      ready.completeAsync(Done::getInstance, system.executionContext());
+    }
   }
 
   /**
