@@ -1,5 +1,7 @@
 package io.tidemark.settings;
 
+import java.util.Optional;
+import java.util.Map;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.HashSet;
@@ -35,6 +37,21 @@ public final class SettingNames {
               List.of(
                   "tidemark.snapshot-store.", "akka.persistence.snapshot-store-plugin-fallback.")));
 
+  /** The modules that an application may lack, by their blocks of settings. */
+  private static final Map<String, String> MODULES =
+      Map.of(
+          "tidemark.kafka", "tidemark-kafka-protocol",
+          "tidemark.management", "tidemark-management",
+          "tidemark.entities", "tidemark-entities",
+          "tidemark.controller", "tidemark-cluster-config",
+          "tidemark.replication", "tidemark-cluster-config",
+          "tidemark.security", "tidemark-protocol",
+          "tidemark.client", "tidemark-client",
+          "tidemark.storage", "tidemark-persistence");
+
+  private static final String MERGE =
+      "If you build a single jar, let the build merge all files named reference.conf";
+
   /** Blocks in which the application chooses the names. */
   private static final List<String> FREE = List.of("event-adapters.", "event-adapter-bindings.");
 
@@ -58,6 +75,9 @@ public final class SettingNames {
     // properties.
     Config reference =
         ConfigFactory.defaultReferenceUnresolved(SettingNames.class.getClassLoader()).resolve();
+    if (!reference.hasPath("tidemark.storage")) {
+      throw new IllegalArgumentException("Tidemark's reference.conf is missing. " + MERGE);
+    }
     Set<String> known = new HashSet<>(REQUIRED);
     reference.getConfig(ROOT).entrySet().forEach(it -> known.add(ROOT + "." + it.getKey()));
     Set<String> slips = new TreeSet<>();
@@ -68,12 +88,22 @@ public final class SettingNames {
               || isOfPlugin(path, reference)
               || System.getProperty(path) != null && closestMatch(path, known).isEmpty();
       if (!isKnown) {
-        slips.add(path + " is not a setting" + closestMatch(path, known));
+        slips.add(missingModule(path, reference).orElseGet(() -> path + " is not a setting" + closestMatch(path, known)));
       }
     }
     if (!slips.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", slips));
     }
+  }
+
+  private static Optional<String> missingModule(String path, Config reference) {
+    return MODULES.keySet().stream()
+        .filter(block -> path.startsWith(block + ".") && !reference.hasPath(block))
+        .map(
+            block ->
+                "The settings of %s need the dependency %s. %s"
+                    .formatted(block, MODULES.get(block), MERGE))
+        .findAny();
   }
 
   private static boolean isOfPlugin(String path, Config reference) {

@@ -116,4 +116,17 @@ class SettingNamesTest {
   void names_that_are_known_or_free_pass(String settings) {
     assertDoesNotThrow(() -> SettingNames.check(config(settings)));
   }
+
+  @Test
+  void a_setting_of_a_missing_module_names_the_dependency() {
+    IllegalArgumentException refused =
+        assertThrows(
+            IllegalArgumentException.class,
+            () -> SettingNames.check(config("tidemark.kafka.port = 9092")));
+
+    assertEquals(
+        "The settings of tidemark.kafka need the dependency tidemark-kafka-protocol. If you build a"
+            + " single jar, let the build merge all files named reference.conf",
+        refused.getMessage());
+  }
 }
