@@ -1,5 +1,8 @@
 package io.tidemark.journal;
 
+import akka.persistence.JournalProtocol.ReplayMessagesFailure;
+import akka.persistence.JournalProtocol.ReplayMessages;
+import akka.actor.ActorRef;
 import akka.actor.ActorCell;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
@@ -40,6 +43,8 @@ public final class SegmentJournal extends AsyncWriteJournal {
   /** With more waiting requests, the writers get groups that are worth waking them. */
   private static final int BACKLOG = 64;
 
+  private final String path;
+  private final MovableActors movable;
   private final Storage storage;
   private final EventCodec codec;
   private final JournalWriters writers;
@@ -58,6 +63,8 @@ public final class SegmentJournal extends AsyncWriteJournal {
   /** Akka calls this; {@code path} is the path of this instance's configuration. */
   public SegmentJournal(Config config, String path) {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
+    this.path = path;
+    movable = new MovableActors(system);
     storage = Storage.get(context().system());
     codec = new EventCodec(system, storage.buffers());
     String sharing = path.replace(PluginSettings.LOG_JOURNALS, "tidemark.journal.");
@@ -83,10 +90,23 @@ public final class SegmentJournal extends AsyncWriteJournal {
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     if (message instanceof WriteMessages request) {
-      write(new WriteRequest(request, self(), answering));
+      WriteRequest write = new WriteRequest(request, self(), answering);
+      if (isRefused(request.persistentActor())) {
+        write.failed(MovableActors.refusal(request.persistentActor(), path));
+      } else {
+        write(write);
+      }
+    } else if (message instanceof ReplayMessages replay && isRefused(replay.persistentActor())) {
+      ActorRef actor = replay.persistentActor();
+      actor.tell(new ReplayMessagesFailure(MovableActors.refusal(actor, path)), self());
     } else {
       super.aroundReceive(receive, message);
     }
+  }
+
+  /** Replicas are sharded, too, but each stays on the node that has its log. */
+  private boolean isRefused(ActorRef persistentActor) {
+    return !ownLogs && movable.contains(persistentActor);
   }
 
   private void write(WriteRequest request) {

@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal;
 
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.Config;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -32,6 +34,20 @@ public final class ReplicaShards {
   public static final EntityTypeKey<ReplicaMessage> KEY =
       EntityTypeKey.create(ReplicaMessage.class, "tidemark-replica");
 
+  /**
+   * The application's settings must not make the replicas depend on its journal or its leases. Its
+   * role and its time-outs still apply.
+   */
+  private static final Config OWN_SETTINGS =
+      ConfigFactory.parseString(
+          """
+          remember-entities = off
+          remember-entities-store = ddata
+          state-store-mode = ddata
+          use-lease = ""
+          coordinator-singleton.use-lease = ""
+          """);
+
   private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;
   private final String incarnation;
 
@@ -48,8 +64,10 @@ public final class ReplicaShards {
       ActorSystem<?> system,
       Supplier<MetadataImage> image,
       Function<PartitionId, Behavior<ReplicaMessage>> replica) {
+    Config inherited = system.settings().config().getConfig("akka.cluster.sharding");
     ClusterShardingSettings settings =
-        ClusterShardingSettings.create(system).withNoPassivationStrategy();
+        ClusterShardingSettings.fromConfig(OWN_SETTINGS.withFallback(inherited))
+            .withNoPassivationStrategy();
     return new ReplicaShards(
         ClusterSharding.get(system)
             .init(
