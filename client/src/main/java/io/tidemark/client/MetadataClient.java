@@ -1,10 +1,9 @@
 package io.tidemark.client;
 
-import java.util.function.Predicate;
-import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
@@ -18,6 +17,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**

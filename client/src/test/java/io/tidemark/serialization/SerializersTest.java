@@ -1,8 +1,5 @@
 package io.tidemark.serialization;
 
-import java.lang.annotation.RetentionPolicy;
-import java.lang.annotation.Retention;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,11 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.internal.RecordParts;
 import io.tidemark.wire.ControlMessage;
 import io.tidemark.wire.ReplicaMessage;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Instant;
@@ -218,7 +218,8 @@ class SerializersTest {
     Cup cup = new Cup();
     cup.tea = "green";
 
-    assertEquals("green", through(Serializer.json(Cup.class), Deserializer.json(Cup.class), cup).tea());
+    assertEquals(
+        "green", through(Serializer.json(Cup.class), Deserializer.json(Cup.class), cup).tea());
   }
 
   @Test
@@ -242,7 +243,9 @@ class SerializersTest {
     SerializationException failure =
         assertThrows(
             SerializationException.class,
-            () -> RecordParts.serialize(RecordPart.VALUE, Serializer.json(Note.class), "orders", -1, note));
+            () ->
+                RecordParts.serialize(
+                    RecordPart.VALUE, Serializer.json(Note.class), "orders", -1, note));
 
     assertTrue(failure.getMessage().contains("DefaultScalaModule"), failure.getMessage());
   }

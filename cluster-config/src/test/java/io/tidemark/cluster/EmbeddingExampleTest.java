@@ -1,6 +1,5 @@
 package io.tidemark.cluster;
 
-import io.tidemark.client.NewTopic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +10,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -23,7 +23,6 @@ import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;

@@ -114,7 +114,8 @@ class EntityFailoverTest {
       ActorSystem<Void> voter = kit.node(1);
       host(voter);
       for (int id : List.of(2, 3)) {
-        ActorSystem<Void> other = beside(voter, id, dir.resolve("node-" + id), kit.remotingAddresses());
+        ActorSystem<Void> other =
+            beside(voter, id, dir.resolve("node-" + id), kit.remotingAddresses());
         others.add(other);
         host(other);
         Tidemark.get(other).joinCluster(other::terminate);

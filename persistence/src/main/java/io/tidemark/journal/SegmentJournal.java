@@ -1,11 +1,11 @@
 package io.tidemark.journal;
 
-import akka.persistence.JournalProtocol.ReplayMessagesFailure;
-import akka.persistence.JournalProtocol.ReplayMessages;
-import akka.actor.ActorRef;
 import akka.actor.ActorCell;
+import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
+import akka.persistence.JournalProtocol.ReplayMessages;
+import akka.persistence.JournalProtocol.ReplayMessagesFailure;
 import akka.persistence.JournalProtocol.WriteMessages;
 import akka.persistence.PersistentRepr;
 import akka.persistence.journal.japi.AsyncWriteJournal;

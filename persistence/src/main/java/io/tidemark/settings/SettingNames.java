@@ -1,11 +1,11 @@
 package io.tidemark.settings;
 
-import java.util.Optional;
-import java.util.Map;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -88,7 +88,9 @@ public final class SettingNames {
               || isOfPlugin(path, reference)
               || System.getProperty(path) != null && closestMatch(path, known).isEmpty();
       if (!isKnown) {
-        slips.add(missingModule(path, reference).orElseGet(() -> path + " is not a setting" + closestMatch(path, known)));
+        slips.add(
+            missingModule(path, reference)
+                .orElseGet(() -> path + " is not a setting" + closestMatch(path, known)));
       }
     }
     if (!slips.isEmpty()) {

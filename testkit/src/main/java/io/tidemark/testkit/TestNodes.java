@@ -1,17 +1,17 @@
 package io.tidemark.testkit;
 
-import com.typesafe.config.ConfigResolveOptions;
-import java.util.HashMap;
 import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

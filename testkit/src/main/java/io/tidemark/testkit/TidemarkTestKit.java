@@ -1,7 +1,5 @@
 package io.tidemark.testkit;
 
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorSystem;
@@ -21,7 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -127,7 +127,8 @@ public final class TidemarkTestKit
     nodes = new TestNodes(directory.path(), size, more);
     try {
       nodes.startAll();
-      await(Tidemark.get(nodes.get(1)).client()::describeCluster, it -> it.unfenced().size() == size);
+      await(
+          Tidemark.get(nodes.get(1)).client()::describeCluster, it -> it.unfenced().size() == size);
     } catch (RuntimeException e) {
       close();
       throw e;

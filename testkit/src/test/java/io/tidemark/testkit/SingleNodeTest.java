@@ -1,7 +1,5 @@
 package io.tidemark.testkit;
 
-import java.util.UUID;
-import io.tidemark.client.NewTopic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -16,6 +14,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicException;
@@ -25,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -93,8 +93,7 @@ class SingleNodeTest {
     try (Numbers numbers = new Numbers(TIDEMARK, "isolated")) {
       TIDEMARK.isolate(1);
       CompletableFuture<Void> waiting = numbers.write(10);
-      CompletionStage<?> pendingDescription =
-          TIDEMARK.client().describeTopic("isolated");
+      CompletionStage<?> pendingDescription = TIDEMARK.client().describeTopic("isolated");
       assertThrows(
           TimeoutException.class,
           () -> pendingDescription.toCompletableFuture().get(1, TimeUnit.SECONDS));
@@ -112,7 +111,7 @@ class SingleNodeTest {
   void a_client_first_used_during_a_network_partition_is_isolated_too() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       kit.isolate(1);
-      CompletionStage<TopicDescription> pendingDescription = kit.client().describeCluster();
+      CompletionStage<?> pendingDescription = kit.client().describeCluster();
       assertThrows(
           TimeoutException.class,
           () -> pendingDescription.toCompletableFuture().get(1, TimeUnit.SECONDS));

@@ -12,7 +12,8 @@ class TestNodesTest {
   @Test
   void a_port_in_the_settings_is_that_of_node_1_and_the_others_follow_it() {
     TestNodes nodes =
-        new TestNodes(Path.of("unused"), 3, ConfigFactory.parseString("tidemark.kafka.port = 9092"));
+        new TestNodes(
+            Path.of("unused"), 3, ConfigFactory.parseString("tidemark.kafka.port = 9092"));
 
     assertEquals(
         List.of(9092, 9093, 9094),

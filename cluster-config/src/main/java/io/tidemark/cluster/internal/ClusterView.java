@@ -84,8 +84,7 @@ final class ClusterView {
       if (broker.id() != brokerId && broker.livenessPort() > 0) {
         peers.put(
             broker.id(),
-            new Liveness.Peer(
-                broker.incarnation(), broker.host(), broker.livenessPort()));
+            new Liveness.Peer(broker.incarnation(), broker.host(), broker.livenessPort()));
       }
     }
     return peers;

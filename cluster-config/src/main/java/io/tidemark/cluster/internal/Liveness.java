@@ -1,7 +1,5 @@
 package io.tidemark.cluster.internal;
 
-import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import io.tidemark.channel.Connection;
 import io.tidemark.channel.ConnectionTarget;
 import io.tidemark.channel.Connections;
@@ -14,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
  * Detects within milliseconds that another node's process has ended. The kernel then closes an idle
@@ -61,7 +61,10 @@ final class Liveness {
    * @param resolver looks the host up on another thread, because a name server can be slow
    * @param died gets broker and incarnation; it must not block
    */
-  Liveness(Connections connections, Function<Peer, CompletionStage<InetSocketAddress>> resolver, BiConsumer<Integer, UUID> died) {
+  Liveness(
+      Connections connections,
+      Function<Peer, CompletionStage<InetSocketAddress>> resolver,
+      BiConsumer<Integer, UUID> died) {
     this.resolver = resolver;
     this.connections = connections;
     this.died = died;

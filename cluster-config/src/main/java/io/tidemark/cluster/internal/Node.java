@@ -1,7 +1,6 @@
 package io.tidemark.cluster.internal;
 
 import akka.Done;
-import java.net.InetSocketAddress;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -29,6 +28,7 @@ import io.tidemark.security.RequestGate;
 import io.tidemark.security.SecuritySettings;
 import io.tidemark.wire.BrokerActors;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,5 @@
 package io.tidemark.cluster.internal;
 
-import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.Config;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -14,6 +12,8 @@ import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.cluster.typed.Cluster;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.actor.PartitionReplica;

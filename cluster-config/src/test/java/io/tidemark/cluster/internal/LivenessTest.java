@@ -1,7 +1,5 @@
 package io.tidemark.cluster.internal;
 
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +15,8 @@ import java.net.Socket;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -42,7 +42,8 @@ class LivenessTest {
   void start() throws IOException {
     watcher =
         new Liveness(
-            Connections.get(kit.system()), this::resolve,
+            Connections.get(kit.system()),
+            this::resolve,
             (broker, incarnation) -> deaths.add(new Death(broker, incarnation)));
   }
 
@@ -91,7 +92,8 @@ class LivenessTest {
       throws Exception {
     UUID incarnation = UUID.randomUUID();
     ActorTestKit other = startSystem();
-    Liveness peer = new Liveness(Connections.get(other.system()), this::resolve, (broker, id) -> {});
+    Liveness peer =
+        new Liveness(Connections.get(other.system()), this::resolve, (broker, id) -> {});
     peer.watch(Map.of(1, peerAt(UUID.randomUUID(), watcher.port())));
     try (ServerSocket probe = listen(0)) {
       watcher.watch(
