@@ -54,10 +54,13 @@ final class MovableActors {
   }
 
   private static boolean hasMovingParent(ActorRef actor) {
-    for (ActorRef ref = actor; ref instanceof ActorRefWithCell local; ref = local.getParent()) {
+    ActorRef ref = actor;
+    // The root guardian is its own parent.
+    while (ref instanceof ActorRefWithCell local && local.getParent() != ref) {
       if (PARENTS.contains(local.underlying().props().actorClass().getName())) {
         return true;
       }
+      ref = local.getParent();
     }
     return false;
   }
