@@ -41,7 +41,7 @@ class ArchitectureTest {
           Map.entry("record.FileRegion", "the way from a file to a socket"),
           Map.entry("log.BatchReader", "reads for several threads; passes on an IOException"),
           Map.entry("log.EntrySource", "the way to the disk, with its IOException"),
-          Map.entry("log.StoppedLogStates", "hands the actors' last states to the storage"),
+          Map.entry("log.LatestLogStates", "hands the actors' last states to the storage"),
           Map.entry("log.JournalSpace", "deletes the events that the log's actor does not need"),
           Map.entry("log.LogSerializer", "Akka's serializer of log events"),
           Map.entry("log.PartitionLog", "the actor that writes the log"),

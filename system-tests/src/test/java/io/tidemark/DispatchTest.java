@@ -40,9 +40,14 @@ class DispatchTest {
               "refused: QuorumRequests gives them to the quorum",
               "AddVoter DescribeQuorum RemoveVoter"),
           new Exemption(
+              "BrokerNode BrokerEffect",
+              "DiskWork does the others",
+              "DeleteQuarantined EraseLog FetchRange MendLog QuarantineLog SupplyRange"
+                  + " TrimQuarantined"),
+          new Exemption(
               "ClientRequests BrokerMessage",
               "refused: only nodes send the others",
-              "FindReplica Local"),
+              "FetchRange FindReplica Local RangeFetched"),
           new Exemption("ClusterJoin Decision", "it waits", "Wait"),
           new Exemption(
               "ControllerReplica QuorumEffect",

@@ -45,6 +45,15 @@ final class LogStates {
           deleted,
           "the newest snapshot has sequence number " + snapshot.sequenceNr());
     }
+    try {
+      return replay(persistenceId, snapshot);
+    } catch (IllegalStateException e) {
+      // A repair restores only the batches of lost events. Later events may need the others, too.
+      throw new MissingSnapshotException(persistenceId, e);
+    }
+  }
+
+  private LogState replay(String persistenceId, LogState snapshot) throws IOException {
     LogState[] state = {snapshot};
     logs.read(
         persistenceId,
@@ -60,7 +69,7 @@ final class LogStates {
   }
 
   /** The payload is valid only during the visit, but a state may keep some of its bytes. */
-  private static LogEvent eventIn(ByteBuffer payload) {
+  static LogEvent eventIn(ByteBuffer payload) {
     LogEvent event = LogEventCodec.decode(payload.duplicate());
     if (event instanceof BatchesAppended) {
       return event;
@@ -76,18 +85,15 @@ final class LogStates {
    * @param last states by persistence ID, without logs that have failed or been replaced since
    */
   void save(Map<String, LogState> last) {
-    LogSerializer serializer = new LogSerializer(null);
+
     last.forEach(
         (persistenceId, state) -> {
           try {
             if (isNewer(persistenceId, state)) {
               SnapshotFiles.Key key =
                   new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis());
-              byte[] bytes = serializer.toBinary(state);
-              snapshots.saveUnforced(
-                  persistenceId,
-                  key,
-                  new Content(serializer.identifier(), serializer.manifest(state), bytes));
+
+              snapshots.saveUnforced(persistenceId, key, contentOf(state));
             }
           } catch (IOException e) {
             LOG.warn(
@@ -96,6 +102,14 @@ final class LogStates {
                 e.toString());
           }
         });
+  }
+
+  static Content contentOf(Object stateOrEvent) {
+    LogSerializer serializer = new LogSerializer(null);
+    return new Content(
+        serializer.identifier(),
+        serializer.manifest(stateOrEvent),
+        serializer.toBinary(stateOrEvent));
   }
 
   private boolean isNewer(String persistenceId, LogState state) throws IOException {

@@ -13,4 +13,10 @@ final class MissingSnapshotException extends IOException implements LogDamage {
                 + " from other replicas automatically. For any other log, restore its snapshots from a backup.")
             .formatted(persistenceId, deleted, snapshots));
   }
+
+  MissingSnapshotException(String persistenceId, IllegalStateException misfit) {
+    super(
+        "Events of [%s] cannot be replayed, and no snapshot covers them: %s"
+            .formatted(persistenceId, misfit.getMessage()));
+  }
 }

@@ -7,11 +7,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 
 /**
  * Keeps damaged logs until other replicas have restored them. If those replicas fail meanwhile,
- * this copy may be the only one that has the records. Keeps only the last damaged log of each
- * persistence ID.
+ * this copy may be the only one that has the records. The same holds for an earlier damaged log of
+ * the same persistence ID, so it stays, too.
  *
  * <p>Snapshots are moved first. A log without snapshots can be recovered or is recognised as
  * damaged, but snapshots without their log could be mistaken for the new log's.
@@ -27,11 +28,20 @@ public final class QuarantineDirectory {
 
   public void take(SegmentLog log) throws IOException {
     String name = log.folder().getFileName().toString();
-    delete(name);
     Path logDirectory = folder.resolve(name);
     DurableFiles.createDirectory(logDirectory);
-    move(snapshots.resolve(name), logDirectory.resolve(StorageDirectory.SNAPSHOTS));
-    log.resetToEmpty(() -> move(log.folder(), logDirectory.resolve(StorageDirectory.JOURNAL)));
+    int earlier = DurableFiles.list(logDirectory).size();
+    String suffix = earlier == 0 ? "" : "-" + earlier;
+    move(snapshots.resolve(name), logDirectory.resolve(StorageDirectory.SNAPSHOTS + suffix));
+    log.resetToEmpty(
+        () -> move(log.folder(), logDirectory.resolve(StorageDirectory.JOURNAL + suffix)));
+  }
+
+  /** The folders with the segments of the damaged copies. */
+  List<Path> journalsOf(String name) throws IOException {
+    return DurableFiles.list(folder.resolve(name)).stream()
+        .filter(it -> it.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
+        .toList();
   }
 
   private static void move(Path from, Path to) throws IOException {
@@ -40,17 +50,5 @@ public final class QuarantineDirectory {
       DurableFiles.forceDirectory(to.getParent());
       DurableFiles.forceDirectory(from.getParent());
     }
-  }
-
-  /** Deletes the damaged copy, if there is one. */
-  void delete(String name) throws IOException {
-    Path logDirectory = folder.resolve(name);
-    for (Path kept : DurableFiles.list(logDirectory)) {
-      for (Path file : DurableFiles.list(kept)) {
-        Files.delete(file);
-      }
-      Files.delete(kept);
-    }
-    Files.deleteIfExists(logDirectory);
   }
 }

@@ -25,7 +25,7 @@ import io.tidemark.journal.metrics.StorageCounters;
 import io.tidemark.journal.segment.WriteBuffers;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.log.EntrySource;
-import io.tidemark.log.StoppedLogStates;
+import io.tidemark.log.LatestLogStates;
 import io.tidemark.settings.SettingNames;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ public final class Storage implements Extension {
     public Storage createExtension(ExtendedActorSystem system) {
       Config config = system.settings().config();
       StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
-      Storage storage = new Storage(settings(config), counters, StoppedLogStates.get(system));
+      Storage storage = new Storage(settings(config), counters, LatestLogStates.get(system));
       system.registerOnTermination(storage::close);
       return storage;
     }
@@ -71,8 +71,9 @@ public final class Storage implements Extension {
   private final SegmentLogs logs;
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
-  private final StoppedLogStates states;
+  private final LatestLogStates states;
   private final Trash trash;
+  private final LogMender mender;
   private final WriteBuffers buffers;
   private final ConcurrentMap<String, JournalWriters> writers = new ConcurrentHashMap<>();
   private final StorageThreads threads = StorageThreads.start();
@@ -82,7 +83,7 @@ public final class Storage implements Extension {
   private final Scrub scrub;
   private volatile DamageListener damages = (id, damage) -> {};
 
-  private Storage(StorageSettings settings, StorageCounters counters, StoppedLogStates states) {
+  private Storage(StorageSettings settings, StorageCounters counters, LatestLogStates states) {
     this.states = states;
     this.settings = settings;
     this.counters = counters;
@@ -103,6 +104,7 @@ public final class Storage implements Extension {
       throw new StorageException(
           "Storage directory " + directory.path() + " cannot be used: " + e, e);
     }
+    this.mender = new LogMender(logs, snapshots, quarantine, states::of);
     this.scrub = new Scrub(logs, snapshots, (id, it) -> damages.damaged(id, it));
     this.buffers = new WriteBuffers(settings.writeBufferBytes());
     StorageThreads.repeat(background, settings.flushInterval(), unforced::forceAll);
@@ -195,6 +197,7 @@ public final class Storage implements Extension {
    * on the disk.
    */
   public void quarantineLog(String persistenceId) throws IOException {
+    mender.abandon(persistenceId);
     quarantine.take(logs.log(persistenceId));
     forget(persistenceId);
   }
@@ -204,6 +207,7 @@ public final class Storage implements Extension {
    * returns in the background. Blocks on the disk.
    */
   public void deleteLog(String persistenceId) throws IOException {
+    mender.abandon(persistenceId);
     // Snapshots go first: without their log they could be mistaken for those of a new one.
     trash.take(directory.snapshots().resolve(FolderNames.encode(persistenceId)));
     logs.remove(persistenceId, () -> trash.take(logs.folder(persistenceId)));
@@ -219,12 +223,16 @@ public final class Storage implements Extension {
 
   /** Deletes the damaged copy of a log that has been restored. Blocks on the disk. */
   public void deleteQuarantined(String persistenceId) throws IOException {
-    quarantine.delete(FolderNames.encode(persistenceId));
+    trash.take(directory.quarantine().resolve(FolderNames.encode(persistenceId)));
   }
 
   /** The persistence IDs with a damaged log in the separate folder. */
   public List<String> quarantineLog() throws IOException {
     return FolderNames.list(directory.quarantine());
+  }
+
+  public LogMender mender() {
+    return mender;
   }
 
   public SegmentLogs logs() {
@@ -282,6 +290,7 @@ public final class Storage implements Extension {
   private void close() {
     boolean clean = false;
     scrub.stop();
+    mender.close();
     try {
       for (JournalWriters each : writers.values()) {
         each.close();

@@ -45,6 +45,19 @@ public final class BatchReader {
    * @throws IOException when the disk fails or an entry is damaged
    */
   public ByteBuffer read(LogState log, long from, long limit, int maxBytes) throws IOException {
+    ByteBuffer found = readOnce(log, from, limit, maxBytes);
+    if (found.hasRemaining() && RecordBatch.at(found, 0).baseOffset() <= from) {
+      return found;
+    }
+    // A repair may have moved the batch to an earlier event than the remembered one.
+    synchronized (this) {
+      ends.remove(from);
+    }
+    return readOnce(log, from, limit, maxBytes);
+  }
+
+  private ByteBuffer readOnce(LogState log, long from, long limit, int maxBytes)
+      throws IOException {
     BatchCollector.Bytes collector = new BatchCollector.Bytes(log, from, limit, maxBytes);
     collect(log, from, limit, collector);
     return collector.found();

@@ -103,6 +103,11 @@ final class OffsetIndex {
     return new OffsetIndex(kept);
   }
 
+  /** The first span that begins after an event; the number of spans when there is none. */
+  int firstAfterEvent(long sequenceNr) {
+    return BinarySearch.first(points, point -> point.sequenceNr() > sequenceNr);
+  }
+
   /** The span that contains an offset; −1 when the log begins after it. */
   int indexOf(long offset) {
     return BinarySearch.first(points, point -> point.offset() > offset) - 1;

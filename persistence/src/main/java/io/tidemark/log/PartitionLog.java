@@ -85,6 +85,7 @@ public final class PartitionLog
   private final String snapshotStore;
   private final ActorRef<Notice> owner;
   private final JournalSpace space;
+  private final LatestLogStates latest;
   private boolean secondSnapshotDue;
   private boolean savingAgain;
 
@@ -99,6 +100,7 @@ public final class PartitionLog
     this.journal = journal;
     this.snapshotStore = snapshotStore;
     this.owner = owner;
+    this.latest = LatestLogStates.get(context.getSystem());
     this.space = new JournalSpace(context, id.id(), journal);
   }
 
@@ -152,6 +154,7 @@ public final class PartitionLog
             (state, command) ->
                 Effect()
                     .persist(command.event().at(System.currentTimeMillis()))
+                    .thenRun((LogState written) -> reached(written))
                     .thenRun((LogState written) -> owner.tell(new Persisted(written))))
         .onCommand(
             TakeSecondSnapshot.class,
@@ -185,7 +188,7 @@ public final class PartitionLog
             SnapshotCompleted.class,
             (state, signal) -> snapshotTaken(signal.metadata().sequenceNr(), state))
         .onSignal(SnapshotFailed.class, this::snapshotFailed)
-        .onSignal(PostStop.instance(), this::stopped)
+        .onSignal(PostStop.instance(), this::reached)
         .build();
   }
 
@@ -193,15 +196,15 @@ public final class PartitionLog
     long last = lastSequenceNumber(context);
     if (state.sequenceNr() != last) {
       throw new MissingEvents(
-          "log of [%s] has only %d of %d events, because deleted events were needed to recover; the broker restores it as soon as another replica is in sync"
+          "log of [%s] has only %d of %d events, because deleted events were needed to recover; the broker repairs it from the other replicas"
               .formatted(persistenceId().id(), state.sequenceNr(), last));
     }
-    StoppedLogStates.get(context.getSystem()).forget(persistenceId().id());
+    reached(state);
     owner.tell(new Recovered(state));
   }
 
-  private void stopped(LogState state) {
-    StoppedLogStates.get(context.getSystem()).stopped(persistenceId().id(), state);
+  private void reached(LogState state) {
+    latest.reached(persistenceId().id(), state);
   }
 
   private static final class MissingEvents extends IllegalStateException implements LogDamage {

@@ -1,7 +1,6 @@
 package io.tidemark.journal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -48,9 +47,8 @@ class QuarantineDirectoryTest {
     assertEquals(3, fixture.log("b").recover());
     assertTrue(Files.exists(other.resolve("aside").resolve("a").resolve("journal")));
 
-    quarantine.delete("a");
-
-    assertFalse(Files.exists(other.resolve("aside").resolve("a")));
+    quarantine.take(fixture.log("a"));
+    assertEquals(2, quarantine.journalsOf("a").size());
   }
 
   @Test

@@ -111,4 +111,32 @@ public sealed interface BrokerMessage {
   /** The answer of a group coordinator. */
   @ControlMessage.Name("group-answered")
   record GroupAnswered(long requestId, GroupResponse response) implements ControlMessage {}
+
+  /**
+   * Asks a broker for batches that the sender's replica has lost. The answer goes to the sender's
+   * registered address, and only if the sender has a replica of the partition.
+   *
+   * @param brokerId the sender
+   * @param until the first offset after the range
+   * @param epoch the leader epoch of all batches in the range
+   */
+  @ControlMessage.Name("fetch-range")
+  record FetchRange(PartitionId partition, int brokerId, long from, long until, int epoch)
+      implements BrokerMessage, ControlMessage {}
+
+  /**
+   * @param brokerId the sender
+   * @param from as in the request
+   * @param batches the first batches of the range; empty when the sender has no intact copy
+   */
+  @ControlMessage.Name("range-fetched")
+  @SuppressWarnings("ArrayRecordComponent")
+  record RangeFetched(PartitionId partition, int brokerId, long from, byte[] batches)
+      implements BrokerMessage, ControlMessage {
+    @Override
+    public String toString() {
+      return "RangeFetched[partition=%s, brokerId=%d, from=%d, bytes=%d]"
+          .formatted(partition, brokerId, from, batches.length);
+    }
+  }
 }

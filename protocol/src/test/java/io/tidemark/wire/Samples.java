@@ -87,6 +87,8 @@ final class Samples {
       return new UUID(number, number);
     } else if (type == ByteBuffer.class) {
       return ByteBuffer.wrap(new byte[] {(byte) number});
+    } else if (type == byte[].class) {
+      return new byte[] {(byte) number};
     } else if (type == ActorRef.class) {
       return ref;
     } else if (type.isEnum()) {

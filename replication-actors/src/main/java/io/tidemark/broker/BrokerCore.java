@@ -114,7 +114,13 @@ public class BrokerCore {
     } else if (input instanceof BrokerInput.LogQuarantined done) {
       logQuarantined(done.partition(), now, out);
     } else if (input instanceof BrokerInput.DiskFull) {
-      makeRoom(out);
+      repairs.makeRoom(now, out);
+    } else if (input instanceof BrokerInput.Mended mended) {
+      mended(mended, now, out);
+    } else if (input instanceof BrokerInput.RangeFetched answer) {
+      repairs.fetched(answer, image, now, out);
+    } else if (input instanceof BrokerInput.RangeRequested request) {
+      LogRepairs.supply(request, image, out);
     } else if (input instanceof BrokerInput.ReplicaRemoved removed) {
       if (views.stopped(removed.partition())) {
         out.add(new BrokerEffect.EraseLog(removed.partition()));
@@ -160,7 +166,7 @@ public class BrokerCore {
   /** Returns whether the state of the replica's log allows it to apply this metadata. */
   protected boolean mayTake(PartitionView view) {
     return logs.mayTake(view)
-        && !repairs.hasBegun(view.partition())
+        && !repairs.holdsBack(view.partition())
         && !views.isErasing(view.partition());
   }
 
@@ -255,7 +261,7 @@ public class BrokerCore {
   private void replicaFailed(BrokerInput.ReplicaFailed failure, long now, List<BrokerEffect> out) {
     PartitionId partition = failure.partition();
     if (failure.damaged()) {
-      repairs.found(partition);
+      repairs.failed(partition);
     }
     if (logs.failed(partition, failure.ledEpoch(), failure.reason(), now)) {
       String message =
@@ -272,8 +278,7 @@ public class BrokerCore {
     if (repairs.found(partition)) {
       logs.changed();
       String message =
-          "Log of %s on broker %d is damaged: %s. The broker restores it as soon as another replica"
-              + " is in sync";
+          "Log of %s on broker %d is damaged: %s. The broker repairs it from the other replicas";
       out.add(new Report(true, message.formatted(nameOf(partition), self(), found.reason())));
       reportReplicas(now, out);
     }
@@ -307,12 +312,13 @@ public class BrokerCore {
     notifyReplicas(now, out);
   }
 
-  private void makeRoom(List<BrokerEffect> out) {
-    if (views.isCurrent(image, lifecycle.brokerEpoch())) {
-      for (PartitionId partition : repairs.makeRoom(image, out)) {
-        String message =
-            "Deleting the old log of %s on broker %d before its replacement is in sync, because the disk is full";
-        out.add(new Report(false, message.formatted(nameOf(partition), self())));
+  private void mended(BrokerInput.Mended step, long now, List<BrokerEffect> out) {
+    PartitionId partition = step.partition();
+    if (repairs.mended(step, image, now, out)) {
+      logs.changed();
+      if (!repairs.isDamaged(partition) && logs.failureOf(partition) != null) {
+        logs.startNow(partition);
+        views.forget(partition);
       }
     }
   }
@@ -324,6 +330,7 @@ public class BrokerCore {
   }
 
   private void replicaRecovered(PartitionId partition, long now, List<BrokerEffect> out) {
+    repairs.recovered(partition);
     if (!repairs.hasBegun(partition) && logs.recovered(partition, now)) {
       String message = "Replica of %s on broker %d is online again: its log was recovered";
       out.add(new Report(false, message.formatted(nameOf(partition), self())));
@@ -388,7 +395,7 @@ public class BrokerCore {
     return failureOf(partition) == null && (state == null || state.replicas().contains(self()));
   }
 
-  /** Returns whether this broker's log of the partition is damaged, and not replaced yet. */
+  /** Returns whether this broker's log of the partition is damaged, and not repaired yet. */
   public boolean isDamaged(PartitionId partition) {
     return repairs.isDamaged(partition);
   }

@@ -1,12 +1,20 @@
 package io.tidemark.broker;
 
+import io.tidemark.log.MissingRange;
+import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
 import io.tidemark.replica.PartitionView;
+import java.util.List;
 
 /** An action that a {@code BrokerCore} requests; actions must be executed in order. */
 public sealed interface BrokerEffect {
+  /** An action on the files of a replica, or for their repair. */
+  sealed interface OnLogs extends BrokerEffect {
+    PartitionId partition();
+  }
 
   /** Sends a request to the leader of the quorum. */
   record AskController(long requestId, ControllerRequest request) implements BrokerEffect {}
@@ -21,7 +29,7 @@ public sealed interface BrokerEffect {
   record Remove(PartitionId partition) implements BrokerEffect {}
 
   /** Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}. */
-  record EraseLog(PartitionId partition) implements BrokerEffect {}
+  record EraseLog(PartitionId partition) implements OnLogs {}
 
   /** Stops a replica normally. */
   record Stop(PartitionId partition) implements BrokerEffect {}
@@ -31,10 +39,27 @@ public sealed interface BrokerEffect {
    * is running, stop it first. This effect is repeated until {@code BrokerInput.LogQuarantined}
    * confirms it.
    */
-  record QuarantineLog(PartitionId partition) implements BrokerEffect {}
+  record QuarantineLog(PartitionId partition) implements OnLogs {}
+
+  /**
+   * Does the next step in mending a log; {@code BrokerInput.Mended} has the result.
+   *
+   * @param batches of the range that the last step lacked; empty when there are none
+   */
+  record MendLog(PartitionId partition, List<RecordBatch> batches) implements OnLogs {}
+
+  /** Asks a broker for records that this broker's log has lost. */
+  record FetchRange(PartitionId partition, Broker from, MissingRange range) implements OnLogs {}
+
+  /** Answers a {@code BrokerInput.RangeRequested} with the intact batches on this disk. */
+  record SupplyRange(PartitionId partition, Broker to, MissingRange range, int maxBytes)
+      implements OnLogs {}
+
+  /** Deletes those files of a log in the separate folder whose records the new log has. */
+  record TrimQuarantined(PartitionId partition) implements OnLogs {}
 
   /** Deletes a log in the separate folder. */
-  record DeleteQuarantined(PartitionId partition) implements BrokerEffect {}
+  record DeleteQuarantined(PartitionId partition) implements OnLogs {}
 
   /** The broker leads no partition and is in no ISR, so it can stop. */
   record Left() implements BrokerEffect {}

@@ -1,10 +1,13 @@
 package io.tidemark.broker;
 
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
+import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /** An input of a {@code BrokerCore}. */
@@ -48,6 +51,21 @@ public sealed interface BrokerInput {
 
   /** The replica runs, but a record in its log is unreadable. */
   record DamageFound(PartitionId partition, String reason) implements BrokerInput {}
+
+  /** The result of a {@link BrokerEffect.MendLog}. */
+  record Mended(PartitionId partition, MendProgress progress) implements BrokerInput {}
+
+  /** Another broker's replica has lost these records. */
+  record RangeRequested(PartitionId partition, int brokerId, MissingRange range)
+      implements BrokerInput {}
+
+  /**
+   * The answer to a {@link BrokerEffect.FetchRange}.
+   *
+   * @param from the first offset of the requested range
+   */
+  record RangeFetched(PartitionId partition, int brokerId, long from, ByteBuffer batches)
+      implements BrokerInput {}
 
   /** The replica's log was moved to the separate folder. */
   record LogQuarantined(PartitionId partition) implements BrokerInput {}

@@ -133,10 +133,13 @@ final class ReplicaLogs {
       PartitionState state = image.partition(partition);
       boolean isOffline = state.offline().contains(self);
       boolean isAbandoned = repairs.isAbandoned(state);
-      if (repairs.isDamaged(partition)
+      if (repairs.stepsAside(partition)
           && (isAbandoned || OfflineReplicas.hasOtherInSyncReplica(image, partition, self))) {
-        if (!isAbandoned) {
+        // A replica that is being mended stays eligible: it may be the best one that is left.
+        if (repairs.isReplaceable(partition) && !isAbandoned) {
           damaged.add(partition);
+        } else if (!isOffline) {
+          offline.add(partition);
         }
       } else if (log != null && log.failure != null && !isOffline) {
         offline.add(partition);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.log.MendProgress;
 import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
@@ -197,6 +198,11 @@ class BrokerCoreTest {
     assertEquals(List.of(), effects.stream().filter(it -> !(isRequest(it))).toList());
   }
 
+  private void cannotBeMended() {
+    give(new BrokerInput.TimePassed());
+    give(new BrokerInput.Mended(BAD, new MendProgress.Impossible("its records are unknown")));
+  }
+
   private static boolean isRequest(BrokerEffect effect) {
     return effect instanceof BrokerEffect.AskController;
   }
@@ -215,13 +221,19 @@ class BrokerCoreTest {
     give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
 
     assertEquals(
-        List.of(new ReportReplicas(SELF, 0, List.of(), List.of(BAD), List.of())),
+        List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
         asked(ReportReplicas.class));
+    cannotBeMended();
+    passTo(1_050);
+    assertEquals(
+        new ReportReplicas(SELF, 0, List.of(), List.of(BAD), List.of()),
+        asked(ReportReplicas.class).get(1));
     apply(
         new MetadataRecord.PartitionChanged(
             BAD,
             new PartitionState(
                 both, List.of(4), List.of(), 4, 3, 3, false, List.of(), List.of(), List.of(SELF))));
+    cannotBeMended();
     give(new BrokerInput.TimePassed());
     give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
     give(new BrokerInput.LogQuarantined(BAD));
@@ -229,14 +241,15 @@ class BrokerCoreTest {
     List<BrokerEffect> repair =
         effects.stream()
             .filter(it -> !isRequest(it) && !(it instanceof BrokerEffect.TakeView))
+            .filter(it -> !(it instanceof BrokerEffect.MendLog))
             .filter(it -> !it.equals(new BrokerEffect.Report(false, "2 of 2 nodes are running")))
             .toList();
-    assertEquals(3, repair.size(), repair.toString());
+    assertEquals(4, repair.size(), repair.toString());
     assertTrue(
         ((BrokerEffect.Report) repair.get(0)).message().contains("partition 0 of topic 'orders'"));
-    assertEquals(new BrokerEffect.QuarantineLog(BAD), repair.get(1));
+    assertEquals(new BrokerEffect.QuarantineLog(BAD), repair.get(2));
     assertTrue(
-        ((BrokerEffect.Report) repair.get(2)).message().contains("partition 0 of topic 'orders'"));
+        ((BrokerEffect.Report) repair.get(3)).message().contains("partition 0 of topic 'orders'"));
     assertEquals(BAD, views().get(views().size() - 1));
   }
 
@@ -251,6 +264,7 @@ class BrokerCoreTest {
     apply(led(BAD, 3, List.of()));
 
     give(new BrokerInput.ReplicaFailed(BAD, 3, "a bit flipped", true));
+    cannotBeMended();
     give(new BrokerInput.MetadataChanged(older));
     passTo(10_000);
     assertTrue(effects.stream().noneMatch(BrokerEffect.QuarantineLog.class::isInstance));

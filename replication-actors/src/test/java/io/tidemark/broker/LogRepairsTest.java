@@ -4,15 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Broker 1 has a damaged log of a partition that broker 2 has, too. */
@@ -20,6 +27,10 @@ class LogRepairsTest {
   private static final int SELF = 1;
   private static final int OTHER = 2;
   private static final PartitionId ID = new PartitionId(new UUID(7, 7), 0);
+
+  private static final MissingRange RANGE = new MissingRange(5, 9, 3);
+  private static final BrokerEffect GO_ON = new BrokerEffect.MendLog(ID, List.of());
+  private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
   private final LogRepairs repairs = new LogRepairs(SELF, List.of());
   private final List<BrokerEffect> out = new ArrayList<>();
@@ -33,9 +44,152 @@ class LogRepairsTest {
     image = image.apply(image.nextOffset(), new PartitionChanged(ID, state));
   }
 
+  @BeforeEach
+  void registered() {
+    for (int id : List.of(SELF, OTHER)) {
+      image =
+          image.apply(
+              image.nextOffset(),
+              BrokerFixtures.registered(
+                  id, new UUID(id, 1), new UUID(id, 2), "host:" + id, 0, "", 1 << 20));
+    }
+    state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
+  }
+
+  /** Starts an attempt, whose first step has this result. */
+  private void attempt(long now, MendProgress progress) {
+    out.clear();
+    repairs.step(image, now, out);
+    assertEquals(List.of(GO_ON), out);
+    mended(now, progress);
+  }
+
+  private void mended(long now, MendProgress progress) {
+    out.clear();
+    repairs.mended(new BrokerInput.Mended(ID, progress), image, now, out);
+  }
+
+  private void cannotBeMended() {
+    repairs.found(ID);
+    attempt(0, new MendProgress.Impossible("its records are unknown"));
+    out.clear();
+  }
+
+  private void answer(int broker, ByteBuffer batches) {
+    out.clear();
+    repairs.fetched(new BrokerInput.RangeFetched(ID, broker, RANGE.from(), batches), image, 0, out);
+  }
+
+  private static ByteBuffer batch(long offset, int epoch) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+    builder.append(0, null, ByteBuffer.allocate(9), List.of());
+    return builder.build(offset, epoch);
+  }
+
+  private void assertAsked(int broker) {
+    assertEquals(List.of(new BrokerEffect.FetchRange(ID, image.brokers().get(broker), RANGE)), out);
+  }
+
+  private void nobodyHasTheRange() {
+    attempt(0, new MendProgress.Lacks(RANGE));
+    answer(OTHER, NONE);
+    answer(SELF, NONE);
+    assertEquals(List.of(GO_ON), out);
+    mended(0, new MendProgress.Finished());
+  }
+
+  @Test
+  void a_late_answer_mends_the_log_after_the_next_broker_was_asked() {
+    repairs.found(ID);
+    attempt(0, new MendProgress.Lacks(RANGE));
+    assertAsked(OTHER);
+    out.clear();
+    repairs.step(image, MendAttempts.ANSWER_NANOS, out);
+    assertAsked(SELF);
+
+    answer(OTHER, batch(5, 3));
+    assertEquals(batch(5, 3), ((BrokerEffect.MendLog) out.get(0)).batches().get(0).buffer());
+    answer(OTHER, batch(5, 3));
+    assertEquals(List.of(), out);
+
+    mended(0, new MendProgress.Finished());
+    assertFalse(repairs.isDamaged(ID));
+  }
+
+  @Test
+  void a_batch_of_another_epoch_or_offset_or_with_a_wrong_checksum_is_not_taken() {
+    ByteBuffer flipped = batch(5, 3);
+    flipped.put(flipped.limit() - 3, (byte) 1);
+    for (ByteBuffer wrong : List.of(batch(5, 2), batch(6, 3), flipped, ByteBuffer.allocate(7))) {
+      repairs.removed(ID, out);
+      repairs.found(ID);
+      attempt(0, new MendProgress.Lacks(RANGE));
+
+      answer(OTHER, wrong);
+
+      assertAsked(SELF);
+    }
+  }
+
+  @Test
+  void a_working_log_stays_in_service_and_keeps_asking_for_a_record_that_nobody_has() {
+    repairs.found(ID);
+
+    nobodyHasTheRange();
+
+    assertTrue(repairs.isDamaged(ID));
+    assertFalse(repairs.stepsAside(ID));
+    attempt(MendAttempts.FIRST_PAUSE_NANOS, new MendProgress.Lacks(RANGE));
+  }
+
+  @Test
+  void a_log_that_cannot_be_recovered_is_replaced_when_its_leader_lacks_the_records() {
+    repairs.failed(ID);
+
+    nobodyHasTheRange();
+
+    assertEquals(List.of(ID), repairs.step(image, 0, out));
+  }
+
+  @Test
+  void a_log_is_not_replaced_because_its_leader_is_silent_or_its_disk_is_full() {
+    repairs.failed(ID);
+    attempt(0, new MendProgress.Lacks(RANGE));
+    repairs.step(image, MendAttempts.ANSWER_NANOS, out);
+    answer(SELF, NONE);
+    mended(0, new MendProgress.Finished());
+    attempt(MendAttempts.LAST_PAUSE_NANOS, new MendProgress.Failed("No space left on device"));
+
+    assertFalse(repairs.isReplaceable(ID));
+  }
+
+  @Test
+  void a_mended_log_that_still_cannot_be_recovered_is_replaced() {
+    repairs.failed(ID);
+    attempt(0, new MendProgress.Finished());
+
+    repairs.failed(ID);
+
+    assertEquals(List.of(ID), repairs.step(image, 0, out));
+  }
+
+  @Test
+  void only_a_replica_of_the_partition_gets_its_records() {
+    image =
+        image.apply(
+            image.nextOffset(),
+            BrokerFixtures.registered(9, new UUID(9, 1), new UUID(9, 2), "host:9", 0, "", 1 << 20));
+
+    LogRepairs.supply(new BrokerInput.RangeRequested(ID, 9, RANGE), image, out);
+    assertEquals(List.of(), out);
+
+    LogRepairs.supply(new BrokerInput.RangeRequested(ID, OTHER, RANGE), image, out);
+    assertEquals(1, out.size());
+  }
+
   @Test
   void a_damaged_log_is_kept_while_the_partition_may_still_need_it() {
-    repairs.found(ID);
+    cannotBeMended();
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
     repairs.step(image, 0, out);
@@ -52,7 +206,7 @@ class LogRepairsTest {
 
   @Test
   void a_replica_stays_offline_until_its_damaged_log_is_quarantined() {
-    repairs.found(ID);
+    cannotBeMended();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
 
     assertEquals(List.of(ID), repairs.step(image, 0, out));
@@ -66,22 +220,19 @@ class LogRepairsTest {
   }
 
   @Test
-  void the_old_log_is_deleted_on_a_full_disk_if_another_replica_has_all_records() {
-    repairs.found(ID);
+  void a_full_disk_deletes_only_those_old_records_that_the_new_log_has() {
     repairs.isQuarantined(ID);
 
-    state(PartitionState.NO_LEADER, List.of(), List.of(OTHER), List.of());
-    assertEquals(List.of(), repairs.makeRoom(image, out));
-    state(OTHER, List.of(OTHER), List.of(), List.of());
-    assertEquals(List.of(ID), repairs.makeRoom(image, out));
-    assertEquals(List.of(), repairs.makeRoom(image, out));
+    repairs.makeRoom(0, out);
+    repairs.makeRoom(1, out);
+    repairs.step(image, 1, out);
 
-    assertEquals(List.of(new BrokerEffect.DeleteQuarantined(ID)), out);
+    assertEquals(List.of(new BrokerEffect.TrimQuarantined(ID)), out);
   }
 
   @Test
   void the_old_log_is_deleted_when_the_replica_is_in_sync_again() {
-    repairs.found(ID);
+    cannotBeMended();
     state(OTHER, List.of(OTHER), List.of(), List.of(SELF));
     repairs.step(image, 0, out);
     repairs.isQuarantined(ID);

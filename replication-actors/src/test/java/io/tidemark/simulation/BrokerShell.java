@@ -37,6 +37,7 @@ final class BrokerShell {
   private final Simulation sim;
   private final BrokerCore core;
   private final Throttle throttle;
+  private final RepairShell repairs;
   private final Map<PartitionId, ReplicaShell> replicas = new LinkedHashMap<>();
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final Set<PartitionId> quarantining = new HashSet<>();
@@ -59,6 +60,7 @@ final class BrokerShell {
   BrokerShell(Node node, boolean clean, List<PartitionId> lost) {
     this.node = node;
     this.sim = node.sim;
+    this.repairs = new RepairShell(this);
     long bytes = sim.shape.throttleBytes();
     this.throttle =
         new Throttle(
@@ -96,6 +98,7 @@ final class BrokerShell {
   }
 
   private void tick() {
+    repairs.scrub();
     give(new BrokerInput.TimePassed());
     node.after(TICK, Kind.TIMER, "broker tick", this::tick);
   }
@@ -182,7 +185,7 @@ final class BrokerShell {
     give(new BrokerInput.Requested(token, request));
   }
 
-  private void give(BrokerInput input) {
+  void give(BrokerInput input) {
     if (isAlive()) {
       core.on(input, node.clock()).forEach(this::perform);
     }
@@ -211,6 +214,12 @@ final class BrokerShell {
     } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
       node.deleteQuarantined(delete.partition());
       sim.coverage.count("damaged-log-replaced");
+    } else if (effect instanceof BrokerEffect.MendLog mend) {
+      repairs.mend(mend);
+    } else if (effect instanceof BrokerEffect.FetchRange fetch) {
+      repairs.fetch(fetch);
+    } else if (effect instanceof BrokerEffect.SupplyRange supply) {
+      repairs.supply(supply);
     } else if (effect instanceof BrokerEffect.Left) {
       node.after(1, Kind.LOCAL, "the broker has left", () -> sim.faults.left(node));
     } else if (effect instanceof BrokerEffect.Report report) {

@@ -136,7 +136,17 @@ final class FaultInjector {
   }
 
   /** That is found by a reader, by a write that fails, or when the process starts. */
+  /** Damages batches of most replicas at once, or one log beyond mending. */
   private void damageLog(Node node, PartitionId partition) {
+    if (salt.happens(0.5)) {
+      for (Node each : sim.nodes()) {
+        SimulatedLog log = each.log(partition);
+        if (log != null && !log.batches().isEmpty() && salt.happens(0.8)) {
+          log.damage(salt.oneOf(log.batches()));
+        }
+      }
+      return;
+    }
     node.damage(partition);
     ReplicaShell replica = node.broker().replica(partition);
     if (replica == null || replica.isStopped() || salt.happens(0.4)) {

@@ -93,6 +93,13 @@ final class Liveness {
       if (replica == null || replica.core().log() == null) {
         return sim.node(member) + " has no replica of " + id;
       }
+      for (SimulatedBatch lost : replica.log.unreadable()) {
+        if (state.replicas().stream()
+            .anyMatch(it -> sim.node(it).intactCopy(id, lost.base(), lost.epoch()) != null)) {
+          return "%s lacks %s, of which another replica has a copy"
+              .formatted(sim.node(member), lost);
+        }
+      }
       if (replica.log.state().endOffset() != log.endOffset()
           || replica.core().highWatermark() != log.endOffset()) {
         return "%s has %s, the leader %s".formatted(sim.node(member), replica.log, leader.log);

@@ -7,8 +7,10 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.simulation.Scheduler.Kind;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -36,7 +38,7 @@ final class Node {
   private boolean lost;
   private final Set<PartitionId> removed = new LinkedHashSet<>();
   private final Set<PartitionId> damaged = new LinkedHashSet<>();
-  private final Set<PartitionId> quarantined = new LinkedHashSet<>();
+  private final Map<PartitionId, List<SimulatedLog>> quarantined = new LinkedHashMap<>();
 
   Node(int id, Simulation sim) {
     this.id = id;
@@ -101,8 +103,8 @@ final class Node {
 
   /** The replica goes on with an empty log. */
   void quarantineLog(PartitionId partition) {
+    quarantined.computeIfAbsent(partition, it -> new ArrayList<>()).add(logOrNew(partition));
     erase(partition);
-    quarantined.add(partition);
   }
 
   void deleteQuarantined(PartitionId partition) {
@@ -110,7 +112,20 @@ final class Node {
   }
 
   Set<PartitionId> quarantined() {
-    return quarantined;
+    return quarantined.keySet();
+  }
+
+  /** From the replica's log or a quarantined one; null when there is none. */
+  SimulatedBatch intactCopy(PartitionId partition, long offset, int epoch) {
+    List<SimulatedLog> all = new ArrayList<>(quarantined.getOrDefault(partition, List.of()));
+    all.add(logs.get(partition));
+    for (SimulatedLog log : all) {
+      SimulatedBatch batch = log == null ? null : log.at(offset);
+      if (batch != null && batch.epoch() == epoch && !log.unreadable().contains(batch)) {
+        return batch;
+      }
+    }
+    return null;
   }
 
   SimulatedLog logOrNew(PartitionId partition) {

@@ -139,6 +139,14 @@ final class ReplicaShell {
     } else if (effect instanceof ReplicaEffect.Send send) {
       ask(send);
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      // After the faults all reads succeed: the other checks must not wait for a record that is
+      // lost.
+      if (!sim.faults.isHealed()
+          && log.unreadable().stream()
+              .anyMatch(it -> it.base() <= read.from() && read.from() < it.end())) {
+        answer(read.token(), read.failed(ErrorCode.KAFKA_STORAGE_ERROR));
+        return;
+      }
       ByteBuffer records = log.read(read.from(), read.limit(), read.maxBytes());
       answer(read.token(), read.answerWith(records));
       if (read.throttled()) {

@@ -25,6 +25,7 @@ final class SimulatedLog {
   private final List<LogEvent> events = new ArrayList<>();
   private final List<LogState> states = new ArrayList<>();
   private final List<SimulatedBatch> batches = new ArrayList<>();
+  private final List<SimulatedBatch> damaged = new ArrayList<>();
   private int written;
   private int flushed;
   private boolean unchained;
@@ -56,6 +57,21 @@ final class SimulatedLog {
 
   List<SimulatedBatch> batches() {
     return batches;
+  }
+
+  void damage(SimulatedBatch batch) {
+    damaged.add(batch);
+  }
+
+  void mend(SimulatedBatch batch) {
+    damaged.removeIf(batch::isSame);
+  }
+
+  /** The damaged batches that the log still needs, by offset. */
+  List<SimulatedBatch> unreadable() {
+    return damaged.isEmpty()
+        ? List.of()
+        : batches.stream().filter(it -> damaged.stream().anyMatch(it::isSame)).toList();
   }
 
   void begin(LogEvent event) {

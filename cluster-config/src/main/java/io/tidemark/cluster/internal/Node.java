@@ -278,7 +278,7 @@ public final class Node implements Extension {
         replicas::tell,
         replicas.running(),
         replicas.stored(),
-        new DamagedLogs(
+        new ReplicaFiles(
             storage,
             settings.brokerId(),
             system.dispatchers().lookup(DispatcherSelector.blocking())),

@@ -35,7 +35,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         Severity.CRITICAL, "Start the missing voters, and check that they reach each other."),
     LOG_DAMAGED(
         Severity.WARNING,
-        "The node copies the log again as soon as another replica is in sync. Without one, the damaged records are lost. Check the disk."),
+        "The node fetches the lost records from the other replicas. If none has a copy, they are lost. Check the disk."),
     DISK_SLOW(
         Severity.WARNING, "Writes wait for this disk. Look for other load on it, or replace it."),
     DISK_LOW(Severity.INFO, "Delete records, or enlarge the disk."),

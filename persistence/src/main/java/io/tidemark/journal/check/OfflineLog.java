@@ -1,6 +1,5 @@
 package io.tidemark.journal.check;
 
-import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LogMarks;
@@ -12,10 +11,8 @@ import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.journal.segment.StoredEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -167,13 +164,9 @@ final class OfflineLog {
         // removes it.
         continue;
       }
-      ByteBuffer bytes = ByteBuffer.allocate(SegmentHeader.SIZE);
-      long size;
-      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-        DurableFiles.readFully(channel, bytes, 0);
-        size = channel.size();
-      }
-      Optional<SegmentHeader> header = SegmentHeader.of(file, bytes.flip(), size);
+      ByteBuffer bytes = SegmentHeader.bytesIn(file);
+      long size = Files.size(file);
+      Optional<SegmentHeader> header = SegmentHeader.of(file, bytes, size);
       if (header.isEmpty()) {
         boolean newer = SegmentHeader.isNewer(bytes);
         String what = newer ? NEWER : "unreadable segment header";

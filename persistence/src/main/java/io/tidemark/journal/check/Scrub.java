@@ -1,8 +1,10 @@
 package io.tidemark.journal.check;
 
 import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.journal.files.UnreadableFileException;
 import io.tidemark.journal.log.DamagedLogException;
 import io.tidemark.journal.log.LogMarks;
+import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.record.NewerVersionException;
@@ -114,12 +116,16 @@ public final class Scrub {
 
   private void check(String id) {
     try {
-      Optional<Damage> damage = damageOf(id);
-      if (damage.isPresent()) {
-        report(id, damage.get());
-      }
-      for (SnapshotFiles.Key key : snapshots.list(id)) {
-        checkSnapshot(id, key);
+      try {
+        Optional<Damage> damage = damageOf(id);
+        if (damage.isPresent()) {
+          report(id, damage.get());
+        }
+        for (SnapshotFiles.Key key : snapshots.list(id)) {
+          checkSnapshot(id, key);
+        }
+      } catch (UnreadableFileException e) {
+        report(id, new Damage(e.file(), e.position(), 0, "read error"));
       }
     } catch (IOException | NewerVersionException e) {
       LOG.warn(
@@ -138,14 +144,17 @@ public final class Scrub {
       }
     }
     try {
-      LogMarks.read(id, logs.folder(id));
-      logs.read(
-          id,
-          1,
-          (sequenceNr, payload) -> {
-            pace(payload.remaining());
-            return true;
-          });
+      SegmentLog log = logs.used(id);
+      if (log != null) {
+        LogMarks.read(id, logs.folder(id));
+        log.read(
+            1,
+            entry -> {
+              pace(entry.payload().remaining());
+              return true;
+            });
+        log.checkFiles();
+      }
       return Optional.empty();
     } catch (DamagedLogException e) {
       return Optional.of(new Damage(e.file(), e.position(), e.sequenceNr(), e.what()));
@@ -165,7 +174,7 @@ public final class Scrub {
   }
 
   private void report(String id, Damage damage) throws IOException {
-    if (!DurableFiles.exists(damage.file())) {
+    if (!damage.what().equals(DamagedLogException.MISSING) && !DurableFiles.exists(damage.file())) {
       // The log was moved to the folder of damaged logs while it was read, and a new log took
       // its place.
       return;

@@ -175,6 +175,11 @@ public final class DurableFiles {
     }
   }
 
+  /** Reads a whole file. */
+  public static byte[] read(Path file) throws IOException {
+    return UnreadableFileException.reading(file, 0, () -> Files.readAllBytes(file));
+  }
+
   /** Reads from the position until the buffer is full or the file ends. */
   public static void readFully(FileChannel channel, ByteBuffer into, long position)
       throws IOException {

@@ -46,6 +46,16 @@ final class Checkpoints {
     }
   }
 
+  /**
+   * @param assumed null to write the known marks
+   */
+  void restore(LogMarks assumed) throws IOException {
+    LogMarks restored = assumed == null ? marks : assumed;
+    if (restored.durable() > 0) {
+      write(restored);
+    }
+  }
+
   private LogMarks write(LogMarks next) throws IOException {
     FolderNames.create(folder, persistenceId);
     next.write(folder);

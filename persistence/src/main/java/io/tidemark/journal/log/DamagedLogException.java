@@ -1,5 +1,6 @@
 package io.tidemark.journal.log;
 
+import io.tidemark.journal.segment.Segment;
 import io.tidemark.log.LogDamage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,6 +11,9 @@ import java.nio.file.Path;
  */
 public final class DamagedLogException extends IOException implements LogDamage {
   private static final long serialVersionUID = 1L;
+
+  /** The description of a segment whose file does not exist. */
+  public static final String MISSING = "missing file";
 
   private final transient Path file;
   private final long position;
@@ -29,12 +33,17 @@ public final class DamagedLogException extends IOException implements LogDamage 
             + position
             + ", first unreadable sequence number "
             + sequenceNr
-            + ". A replica's log is restored automatically as soon as another replica is in sync. For any"
+            + ". A replica's log is restored automatically from other replicas. For any"
             + " other log, restore its folder from a backup.");
     this.file = file;
     this.position = position;
     this.sequenceNr = sequenceNr;
     this.what = what;
+  }
+
+  static DamagedLogException missing(String persistenceId, Segment segment) {
+    return new DamagedLogException(
+        persistenceId, segment.file, 0, segment.header.firstSequenceNr(), MISSING);
   }
 
   /** Description of the damage. */

@@ -1,5 +1,7 @@
 package io.tidemark.journal.log;
 
+import io.tidemark.journal.segment.MendedSegment;
+import io.tidemark.journal.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,7 +59,12 @@ final class LogFiles {
 
   /** Closes and forgets the files, which were moved away. */
   void forget() throws IOException {
+    SegmentChain old = segments;
     forget(null);
+    if (old != null) {
+      // Reads in progress then take the files for deleted, and not for damaged.
+      old.all().clear();
+    }
     context.files().forgetAllIn(folder);
   }
 
@@ -71,6 +78,13 @@ final class LogFiles {
       context.metrics().segments(-segments.all().size());
     }
     segments = next;
+  }
+
+  void replace(MendedSegment mended) throws IOException {
+    Segment segment = mended.moveIntoPlace(context.files());
+    if (segments != null) {
+      segments.replace(segment, mended.last());
+    }
   }
 
   void flushFailed() {

@@ -6,7 +6,6 @@ import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.record.NewerVersionException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
@@ -33,7 +32,7 @@ public record LogMarks(long deleted, long durable, long position, int salt) {
     if (!DurableFiles.exists(file)) {
       return NONE;
     }
-    byte[] content = Files.readAllBytes(file);
+    byte[] content = DurableFiles.read(file);
     ByteBuffer bytes = ByteBuffer.wrap(content);
     boolean whole =
         content.length >= SIZE

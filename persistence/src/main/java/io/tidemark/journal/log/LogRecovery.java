@@ -4,15 +4,14 @@ import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.segment.EntryCursor;
 import io.tidemark.journal.segment.IndexFile;
+import io.tidemark.journal.segment.MendedSegment;
 import io.tidemark.journal.segment.Segment;
 import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -94,6 +93,7 @@ public final class LogRecovery {
   }
 
   private Recovered recover() throws IOException {
+    MendedSegment.finishReplacements(folder, files);
     openSegments();
     if (segments.isEmpty()) {
       if (durable > marks.deleted()) {
@@ -182,13 +182,9 @@ public final class LogRecovery {
   }
 
   private Segment openSegment(Path file) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(SegmentHeader.SIZE);
-    long size;
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      DurableFiles.readFully(channel, bytes, 0);
-      size = channel.size();
-    }
-    SegmentHeader.check(file, bytes.flip());
+    ByteBuffer bytes = SegmentHeader.bytesIn(file);
+    long size = Files.size(file);
+    SegmentHeader.check(file, bytes);
     SegmentHeader header = SegmentHeader.of(file, bytes, size).orElse(null);
     if (header == null) {
       throw damage(

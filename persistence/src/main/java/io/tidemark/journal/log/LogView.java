@@ -18,7 +18,7 @@ import java.util.NavigableMap;
  * @param deleted entries up to here are hidden
  * @param upTo the last visible entry
  */
-record LogView(
+public record LogView(
     String persistenceId, NavigableMap<Long, Segment> segments, long deleted, long upTo) {
   public interface Reader {
     /**
@@ -46,8 +46,11 @@ record LogView(
           return;
         }
       } catch (NoSuchFileException e) {
-        if (segments.containsKey(at.getKey())) {
-          throw e;
+        Map.Entry<Long, Segment> now = segments.floorEntry(at.getKey());
+        if (now != null) {
+          throw now.getValue() == at.getValue()
+              ? DamagedLogException.missing(persistenceId, at.getValue())
+              : new IOException("A repair has replaced " + at.getValue().file + "; read again", e);
         }
         // The segment was deleted while it was read; the remaining entries are in later
         // segments.
@@ -55,6 +58,23 @@ record LogView(
         CursorBuffers.release(buffer);
       }
       at = next;
+    }
+  }
+
+  /** Checks that each segment's file exists, with its header. An open handle would hide both. */
+  void checkFiles() throws IOException {
+    for (Segment segment : segments.values()) {
+      long first = segment.header.firstSequenceNr();
+      try {
+        if (!SegmentHeader.bytesIn(segment.file).equals(segment.header.encode())) {
+          throw new DamagedLogException(
+              persistenceId, segment.file, 0, first, "unreadable segment header");
+        }
+      } catch (NoSuchFileException e) {
+        if (segments.get(first) == segment) {
+          throw DamagedLogException.missing(persistenceId, segment);
+        }
+      }
     }
   }
 

@@ -144,6 +144,31 @@ final class SegmentChain {
     return taken;
   }
 
+  void seal() {
+    if (last != null) {
+      last.seal();
+    }
+  }
+
+  /** Returns whether a segment ends with this entry. */
+  boolean hasBorderAfter(long sequenceNr, long highest) {
+    return sequenceNr == highest || segments.containsKey(sequenceNr + 1);
+  }
+
+  /** Puts a flushed segment in the place of all that begin with one of its entries. */
+  void replace(Segment mended, long lastSequenceNr) throws IOException {
+    long first = mended.header.firstSequenceNr();
+    List<Segment> old = List.copyOf(segments.subMap(first, true, lastSequenceNr, true).values());
+    segments.put(first, mended);
+    segments.subMap(first, false, lastSequenceNr, true).clear();
+    last = segments.lastEntry().getValue();
+    context.metrics().segments(1 - old.size());
+    for (Segment segment : old) {
+      unforced.remove(segment);
+      segment.remove();
+    }
+  }
+
   /** The names that must be flushed too. */
   UnflushedDirectoryEntries names() {
     return names;

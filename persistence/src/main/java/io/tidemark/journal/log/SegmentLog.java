@@ -3,6 +3,7 @@ package io.tidemark.journal.log;
 import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.IndexFile;
+import io.tidemark.journal.segment.MendedSegment;
 import io.tidemark.journal.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -353,9 +354,67 @@ public final class SegmentLog {
    * the last entry that was acknowledged at the call.
    */
   public void read(long fromSequenceNr, LogView.Reader reader) throws IOException {
+    view().read(fromSequenceNr, reader);
+  }
+
+  private LogView view() throws IOException {
     long upTo = acknowledged();
-    new LogView(persistenceId, files.segments().all(), checkpoints.deleted(), upTo)
-        .read(fromSequenceNr, reader);
+    return new LogView(persistenceId, files.segments().all(), checkpoints.deleted(), upTo);
+  }
+
+  /** Throws {@link DamagedLogException} if a segment's file is missing or has a wrong header. */
+  public void checkFiles() throws IOException {
+    view().checkFiles();
+  }
+
+  /** Returns whether the files are recovered, so that the log knows its segments and its end. */
+  public synchronized boolean isOpen() {
+    return files.segments() != null && !failure.needsRepair();
+  }
+
+  /**
+   * Flushes the log, and makes the next write begin a new segment.
+   *
+   * @return the last entry of the segments that can be replaced now
+   */
+  public long seal() throws IOException {
+    long last;
+    synchronized (this) {
+      last = end.highest();
+      files.segments().seal();
+    }
+    settle();
+    return last;
+  }
+
+  /**
+   * Writes the marks again. An open log knows them, and ignores the argument.
+   *
+   * @param assumed for a log that cannot be opened
+   */
+  public void restoreMarks(LogMarks assumed) throws IOException {
+    synchronized (forcing) {
+      checkpoints.restore(isOpen() ? null : assumed);
+    }
+  }
+
+  /** Puts a mended segment in the place of the segments with the same entries. */
+  public void replace(MendedSegment mended) throws IOException {
+    synchronized (forcing) {
+      synchronized (this) {
+        if (mended.last() <= deleted()) {
+          return;
+        }
+        if (removed || isOpen() && !files.segments().hasBorderAfter(mended.last(), end.highest())) {
+          throw new IOException("Log of [" + persistenceId + "] has changed during its repair");
+        }
+        try {
+          files.replace(mended);
+        } catch (IOException | RuntimeException | Error e) {
+          throw failed(e);
+        }
+      }
+    }
   }
 
   /** Listeners that the writer's thread calls whenever more entries are acknowledged. */

@@ -76,6 +76,11 @@ public final class SegmentLogs implements EntrySource {
     return folder.resolve(FolderNames.encode(persistenceId));
   }
 
+  /** Like {@link #log}, but null for a log that has not been used or was deleted. */
+  public SegmentLog used(String persistenceId) {
+    return logs.get(persistenceId);
+  }
+
   /** Returns whether the ID's log has been used since the start. */
   public boolean isOpen(String persistenceId) {
     return logs.containsKey(persistenceId);

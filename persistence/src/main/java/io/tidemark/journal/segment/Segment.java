@@ -3,6 +3,7 @@ package io.tidemark.journal.segment;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.files.OpenFiles.Access;
+import io.tidemark.journal.files.UnreadableFileException;
 import io.tidemark.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,6 +38,8 @@ public class Segment implements FileRegion.Source {
   /** Size of the file; all bytes after {@link #end} are zeros. */
   private volatile long allocated;
 
+  private volatile boolean sealed;
+
   public Segment(OpenFiles files, Path file, SegmentHeader header, long allocated) {
     this.files = files;
     this.file = file;
@@ -67,7 +70,7 @@ public class Segment implements FileRegion.Source {
   }
 
   public boolean hasRoomFor(int bytes) {
-    return end + bytes <= header.capacity();
+    return !sealed && end + bytes <= header.capacity();
   }
 
   public boolean isEmpty() {
@@ -90,10 +93,10 @@ public class Segment implements FileRegion.Source {
    * @return the entries' position
    */
   public long append(ByteBuffer entries, boolean zeroAhead) throws IOException {
-    ByteBuffer sealed = entries.duplicate();
+    ByteBuffer bytes = entries.duplicate();
     long start = end;
-    long after = start + sealed.remaining();
-    long firstSequenceNr = sealed.getLong(sealed.position() + EntryFormat.SEQUENCE_NR);
+    long after = start + bytes.remaining();
+    long firstSequenceNr = bytes.getLong(bytes.position() + EntryFormat.SEQUENCE_NR);
     files.use(
         file,
         Access.WRITE,
@@ -103,10 +106,10 @@ public class Segment implements FileRegion.Source {
             target =
                 Math.min(
                     header.capacity(),
-                    after + SegmentSizes.zerosBehind(sealed.remaining(), header.capacity()));
+                    after + SegmentSizes.zerosBehind(bytes.remaining(), header.capacity()));
             SegmentFiles.writeZeros(channel, after, target);
           }
-          DurableFiles.writeFully(channel, sealed, start);
+          DurableFiles.writeFully(channel, bytes, start);
           allocated = target;
           return null;
         });
@@ -139,13 +142,23 @@ public class Segment implements FileRegion.Source {
 
   /** Reads from the position until the buffer is full or the file ends. */
   void read(ByteBuffer into, long position) throws IOException {
-    files.use(
+    files.check();
+    UnreadableFileException.reading(
         file,
-        Access.READ,
-        channel -> {
-          DurableFiles.readFully(channel, into, position);
-          return null;
-        });
+        position,
+        () ->
+            files.use(
+                file,
+                Access.READ,
+                channel -> {
+                  DurableFiles.readFully(channel, into, position);
+                  return null;
+                }));
+  }
+
+  /** Makes the next write begin a new segment. */
+  public void seal() {
+    sealed = true;
   }
 
   @Override

@@ -1,8 +1,13 @@
 package io.tidemark.journal.segment;
 
+import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.journal.files.UnreadableFileException;
 import io.tidemark.record.NewerVersionException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
@@ -82,6 +87,20 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
                 Math.max(size, SIZE),
                 Integer.parseUnsignedInt(name.group(2), 16)))
         : Optional.empty();
+  }
+
+  /** Reads the first bytes of a segment file. */
+  public static ByteBuffer bytesIn(Path file) throws IOException {
+    return UnreadableFileException.reading(
+        file,
+        0,
+        () -> {
+          try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate(SIZE);
+            DurableFiles.readFully(channel, bytes, 0);
+            return bytes.flip();
+          }
+        });
   }
 
   /** Returns whether a newer version wrote this header, which {@link #decode} cannot read. */

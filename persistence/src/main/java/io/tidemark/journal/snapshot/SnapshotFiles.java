@@ -132,7 +132,7 @@ public final class SnapshotFiles {
   /** Like {@link #look}, but also flushes the folder, for callers that will act on the snapshot. */
   public Optional<Content> load(String persistenceId, Key key) throws IOException {
     Path file = file(persistenceId, key);
-    byte[] bytes = Files.readAllBytes(file);
+    byte[] bytes = DurableFiles.read(file);
     if (isWhole(bytes)) {
       NewerVersionException.check("snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION);
     }
@@ -143,12 +143,12 @@ public final class SnapshotFiles {
 
   /** The content; empty when the file is damaged. */
   public Optional<Content> look(String persistenceId, Key key) throws IOException {
-    return contentOf(Files.readAllBytes(file(persistenceId, key)), key);
+    return contentOf(DurableFiles.read(file(persistenceId, key)), key);
   }
 
   /** Returns whether the file is undamaged, in whatever version it was written. */
   public boolean isWhole(String persistenceId, Key key) throws IOException {
-    return isWhole(Files.readAllBytes(file(persistenceId, key)));
+    return isWhole(DurableFiles.read(file(persistenceId, key)));
   }
 
   private static boolean isWhole(byte[] bytes) {

@@ -162,4 +162,24 @@ class ScrubTest {
     assertTrue(seconds > 60 && seconds <= 100, seconds + " s");
     assertEquals(List.of(), damaged);
   }
+
+  @Test
+  void a_missing_file_is_damage_even_while_its_handle_is_open(@TempDir Path journal)
+      throws IOException {
+    LogFixture logs = new LogFixture(journal);
+    logs.commit("a", 1, "entry");
+    logs.read("a", 1);
+    Path file = logs.segments("a").get(0);
+    Files.delete(file);
+    List<Path> reported = new ArrayList<>();
+
+    new Scrub(
+            logs.logs(),
+            new SnapshotFiles(journal.resolve("none")),
+            (id, it) -> reported.add(it.file()),
+            nanos -> {})
+        .round(Duration.ofSeconds(1));
+
+    assertEquals(List.of(file), reported);
+  }
 }

@@ -17,6 +17,7 @@ import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.controller.actor.ControllerReplica.VotersKnown;
 import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.group.GroupSettings;
+import io.tidemark.log.MissingRange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
@@ -46,17 +47,14 @@ import io.tidemark.wire.BrokerMessage.ListTopics;
 import io.tidemark.wire.Callers;
 import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * A node's broker as an actor. It converts messages to inputs of {@link BrokerCore} and executes
@@ -94,9 +92,6 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private record WrappedControllerResponse(ControllerAnswered answer)
       implements BrokerMessage.Local {}
 
-  private record LogMoved(PartitionId partition, BrokerInput done, Throwable failure)
-      implements BrokerMessage.Local {}
-
   private record Tick() implements BrokerMessage.Local {}
 
   /** Starts or finds this node's replicas through sharding. */
@@ -123,7 +118,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       Replicas replicas,
       LocalReplicas running,
       List<PartitionId> stored,
-      LogQuarantine quarantine,
+      LogDisk disk,
       Consumer<MetadataImage> imageObserver,
       Consumer<String> controllerObserver,
       int voters,
@@ -138,7 +133,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final Consumer<String> controllerObserver;
   private final Consumer<String> refused;
   private final LocalReplicas running;
-  private final LogQuarantine quarantine;
+  private final LogDisk disk;
+  private final DiskWork diskWork;
   private final BrokerCore core;
   private final ClockCheck clock = new ClockCheck();
   private final StatusBoard board = new StatusBoard();
@@ -147,9 +143,6 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final RequestGate gate;
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
-
-  /** The logs that are being quarantined or deleted. */
-  private final Set<PartitionId> taking = new HashSet<>();
 
   private final long origin = System.nanoTime();
   private Consumer<ReplicaMessage.ControllerAsk> controller;
@@ -166,17 +159,18 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     this.gate = setup.gate();
     this.refused = setup.refused();
     this.running = setup.running();
-    this.quarantine = setup.quarantine();
+    this.disk = setup.disk();
+    this.diskWork = new DiskWork(self, disk, running, context);
     this.core =
         new BrokerCore(
             new BrokerCore.Setup(
                 setup.registration(),
                 setup.stored(),
-                quarantine.content(),
+                disk.quarantined(),
                 setup.voters(),
                 UUID::randomUUID));
     ActorRef<BrokerMessage> broker = context.getSelf();
-    quarantine.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
+    disk.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
     this.answers = context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
     this.coordinators =
         context.spawn(
@@ -220,7 +214,9 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                         it.partition(), it.ledEpoch(), it.reason(), it.damaged())))
         .onMessage(
             DamageFound.class, it -> run(new BrokerInput.DamageFound(it.partition(), it.reason())))
-        .onMessage(LogMoved.class, this::onLogMoved)
+        .onMessage(DiskWork.Ended.class, it -> diskWork.ended(it).map(this::run).orElse(this))
+        .onMessage(BrokerMessage.FetchRange.class, this::onFetchRange)
+        .onMessage(BrokerMessage.RangeFetched.class, this::onRangeFetched)
         .onMessage(
             ReplicaRecovered.class, it -> run(new BrokerInput.ReplicaRecovered(it.partition())))
         .onMessage(ReplicaRemoved.class, it -> run(new BrokerInput.ReplicaRemoved(it.partition())))
@@ -351,18 +347,10 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       replicas.tell(take.view().partition(), new PartitionReplica.TakeView(take.view()));
     } else if (effect instanceof BrokerEffect.Remove remove) {
       replicas.tell(remove.partition(), new PartitionReplica.Remove());
-    } else if (effect instanceof BrokerEffect.EraseLog erase) {
-      moveLog(
-          erase.partition(), quarantine::erase, new BrokerInput.ReplicaErased(erase.partition()));
     } else if (effect instanceof BrokerEffect.Stop stop) {
       replicas.tell(stop.partition(), new PartitionReplica.Stop());
-    } else if (effect instanceof BrokerEffect.QuarantineLog quarantined) {
-      moveLog(
-          quarantined.partition(),
-          quarantine::take,
-          new BrokerInput.LogQuarantined(quarantined.partition()));
-    } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
-      quarantine.delete(delete.partition());
+    } else if (effect instanceof BrokerEffect.OnLogs onLogs) {
+      diskWork.perform(onLogs);
     } else if (effect instanceof BrokerEffect.Left) {
       leaving.forEach(waiting -> waiting.tell(new Left()));
       leaving.clear();
@@ -376,34 +364,24 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
-    if (quarantine.isFull()) {
+    if (disk.isFull()) {
       run(new BrokerInput.DiskFull());
     }
     return run(new BrokerInput.TimePassed());
   }
 
-  /** Moves a log only after its replica has stopped. */
-  private void moveLog(
-      PartitionId partition, Function<PartitionId, CompletionStage<Void>> move, BrokerInput done) {
-    ActorRef<ReplicaMessage> replica = running.find(partition);
-    if (replica != null) {
-      replica.tell(new PartitionReplica.Stop());
-    } else if (taking.add(partition)) {
-      getContext()
-          .pipeToSelf(
-              move.apply(partition), (none, failure) -> new LogMoved(partition, done, failure));
-    }
+  private Behavior<BrokerMessage> onFetchRange(BrokerMessage.FetchRange ask) {
+    MissingRange range = new MissingRange(ask.from(), ask.until(), ask.epoch());
+    return run(new BrokerInput.RangeRequested(ask.partition(), ask.brokerId(), range));
   }
 
-  /** After a failure, the core requests it again. */
-  private Behavior<BrokerMessage> onLogMoved(LogMoved moved) {
-    taking.remove(moved.partition());
-    if (moved.failure() != null) {
-      String message = "Cannot move or delete the log of {}; retrying";
-      getContext().getLog().warn(message, core.nameOf(moved.partition()), moved.failure());
-      return this;
-    }
-    return run(moved.done());
+  private Behavior<BrokerMessage> onRangeFetched(BrokerMessage.RangeFetched answer) {
+    return run(
+        new BrokerInput.RangeFetched(
+            answer.partition(),
+            answer.brokerId(),
+            answer.from(),
+            ByteBuffer.wrap(answer.batches())));
   }
 
   private void report(BrokerEffect.Report report) {

@@ -28,15 +28,14 @@ import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.ControllerAsk;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,34 +46,17 @@ class BrokerNodeTest {
   private static final UUID INCARNATION = new UUID(1, 1);
   private static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 0);
 
-  private static final LogQuarantine EMPTY =
-      new LogQuarantine() {
-        @Override
-        public CompletionStage<Void> take(PartitionId partition) {
-          return CompletableFuture.completedFuture(null);
-        }
-
-        @Override
-        public CompletionStage<Void> erase(PartitionId partition) {
-          return CompletableFuture.completedFuture(null);
-        }
-
-        @Override
-        public void delete(PartitionId partition) {}
-
-        @Override
-        public void onDamage(BiConsumer<PartitionId, String> listener) {}
-
-        @Override
-        public boolean isFull() {
-          return false;
-        }
-
-        @Override
-        public List<PartitionId> content() {
-          return List.of();
-        }
-      };
+  private static final LogDisk EMPTY =
+      (LogDisk)
+          Proxy.newProxyInstance(
+              LogDisk.class.getClassLoader(),
+              new Class<?>[] {LogDisk.class},
+              (disk, method, arguments) ->
+                  switch (method.getName()) {
+                    case "quarantined" -> List.of();
+                    case "isFull" -> false;
+                    default -> new CompletableFuture<>();
+                  });
 
   private final Queue<ReplicaMessage> toReplicas = new ConcurrentLinkedQueue<>();
   private ActorTestKit kit;

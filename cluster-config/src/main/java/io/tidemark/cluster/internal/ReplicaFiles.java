@@ -1,0 +1,120 @@
+package io.tidemark.cluster.internal;
+
+import io.tidemark.broker.actor.LogDisk;
+import io.tidemark.journal.Storage;
+import io.tidemark.journal.files.DiskStep;
+import io.tidemark.journal.files.OpenFiles;
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.replica.actor.PartitionReplica;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+
+/** The logs of a node's replicas in its storage directory. Only the broker's actor calls it. */
+final class ReplicaFiles implements LogDisk {
+  /** Runs work one after the other, so that it leaves threads and the disk to readers. */
+  private final class Lane {
+    private CompletionStage<?> last = CompletableFuture.completedFuture(null);
+
+    <T> CompletionStage<T> call(OpenFiles.Opening<T> work) {
+      CompletionStage<T> result =
+          last.handleAsync(
+              (earlier, failure) -> {
+                try {
+                  return work.run();
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              },
+              blocking);
+      last = result.thenRun(() -> {});
+      return result;
+    }
+
+    CompletionStage<Void> run(DiskStep step) {
+      return call(
+          () -> {
+            step.run();
+            return null;
+          });
+    }
+  }
+
+  private final Storage storage;
+  private final int broker;
+  private final Executor blocking;
+  private final Lane changes = new Lane();
+  private final Lane supplies = new Lane();
+
+  ReplicaFiles(Storage storage, int broker, Executor blocking) {
+    this.storage = storage;
+    this.broker = broker;
+    this.blocking = blocking;
+  }
+
+  private String idOf(PartitionId partition) {
+    return PartitionReplica.persistenceId(partition, broker);
+  }
+
+  @Override
+  public CompletionStage<MendProgress> mend(PartitionId partition, List<RecordBatch> batches) {
+    return changes.call(() -> storage.mender().step(idOf(partition), batches));
+  }
+
+  @Override
+  public CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes) {
+    return supplies.call(() -> storage.mender().supply(idOf(partition), range, maxBytes));
+  }
+
+  @Override
+  public CompletionStage<Void> quarantine(PartitionId partition) {
+    return changes.run(() -> storage.quarantineLog(idOf(partition)));
+  }
+
+  @Override
+  public CompletionStage<Void> erase(PartitionId partition) {
+    return changes.run(() -> storage.deleteLog(idOf(partition)));
+  }
+
+  @Override
+  public CompletionStage<Void> deleteQuarantined(PartitionId partition) {
+    return changes.run(() -> storage.deleteQuarantined(idOf(partition)));
+  }
+
+  @Override
+  public CompletionStage<Void> trimQuarantined(PartitionId partition) {
+    return changes.run(() -> storage.mender().trimQuarantined(idOf(partition)));
+  }
+
+  @Override
+  public void onDamage(BiConsumer<PartitionId, String> listener) {
+    storage.onDamage(
+        (persistenceId, damage) -> {
+          String reason =
+              "%s in %s at position %d".formatted(damage.what(), damage.file(), damage.position());
+          ReplicaShards.storedOn(broker, List.of(persistenceId))
+              .forEach(partition -> listener.accept(partition, reason));
+        });
+  }
+
+  @Override
+  public boolean isFull() {
+    return storage.diskFull() != null;
+  }
+
+  @Override
+  public List<PartitionId> quarantined() {
+    try {
+      return ReplicaShards.storedOn(broker, storage.quarantineLog());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
+    }
+  }
+}

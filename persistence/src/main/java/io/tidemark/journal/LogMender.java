@@ -1,0 +1,131 @@
+package io.tidemark.journal;
+
+import io.tidemark.journal.files.FolderNames;
+import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.journal.log.SegmentLogs;
+import io.tidemark.journal.snapshot.SnapshotFiles;
+import io.tidemark.log.LogState;
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.record.RecordBatch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Mends the logs of replicas with batches from other replicas, and supplies batches to those. All
+ * methods block on the disk. Thread-safe.
+ */
+public final class LogMender {
+  private static final Logger LOG = LoggerFactory.getLogger(LogMender.class);
+
+  private final SegmentLogs logs;
+  private final SnapshotFiles snapshots;
+  private final QuarantineDirectory quarantine;
+  private final Function<String, LogState> latest;
+  private final Salvage salvage = new Salvage();
+  private final Map<String, Mending> attempts = new HashMap<>();
+  private final LongAdder supplied = new LongAdder();
+  private boolean closed;
+
+  /**
+   * @param latest the last state that a log's actor had in this process
+   */
+  public LogMender(
+      SegmentLogs logs,
+      SnapshotFiles snapshots,
+      QuarantineDirectory quarantine,
+      Function<String, LogState> latest) {
+    this.logs = logs;
+    this.snapshots = snapshots;
+    this.quarantine = quarantine;
+    this.latest = latest;
+  }
+
+  /**
+   * Does the next step in mending a log, or the first one of a new attempt.
+   *
+   * @param batches of the range that the last step lacked; empty when there are none
+   */
+  public synchronized MendProgress step(String persistenceId, List<RecordBatch> batches) {
+    MendProgress progress;
+    try {
+      progress = attempt(persistenceId).step(batches);
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("A step in mending [{}] failed", persistenceId, e);
+      progress = new MendProgress.Failed(e.toString());
+    }
+    if (!(progress instanceof MendProgress.Advanced || progress instanceof MendProgress.Lacks)) {
+      abandon(persistenceId);
+    }
+    return progress;
+  }
+
+  private Mending attempt(String persistenceId) throws IOException {
+    logs.files().check();
+    if (closed) {
+      throw new IOException("The storage is closed");
+    }
+    if (!attempts.containsKey(persistenceId)) {
+      SegmentLog log = logs.log(persistenceId);
+      MendingBase base = new MendingBase(log, snapshots, latest.apply(persistenceId));
+      attempts.put(persistenceId, new Mending(log, base));
+    }
+    return attempts.get(persistenceId);
+  }
+
+  /** Ends the attempt for this log, if there is one. */
+  synchronized void abandon(String persistenceId) {
+    Mending attempt = attempts.remove(persistenceId);
+    try {
+      if (attempt != null) {
+        attempt.close();
+      }
+    } catch (IOException e) {
+      LOG.debug("The next recovery of [{}] deletes an unfinished file", persistenceId, e);
+    }
+  }
+
+  synchronized void close() {
+    closed = true;
+    List.copyOf(attempts.keySet()).forEach(this::abandon);
+  }
+
+  /**
+   * Reads the first batches of a range from the log, or else from its quarantined predecessors.
+   *
+   * @param maxBytes the first batch may exceed it
+   * @return empty when none of them has an intact copy of the first batch
+   */
+  public byte[] supply(String persistenceId, MissingRange range, int maxBytes) throws IOException {
+    Path folder = logs.folder(persistenceId);
+    byte[] found = salvage.read(folder, range, maxBytes);
+    for (Path old : quarantine.journalsOf(folder.getFileName().toString())) {
+      found = found.length > 0 ? found : salvage.read(old, range, maxBytes);
+    }
+    supplied.add(found.length);
+    return found;
+  }
+
+  /** Size of all batches that {@link #supply} has returned. */
+  public long suppliedBytes() {
+    return supplied.sum();
+  }
+
+  /** Deletes those segments of a quarantined log whose records its replacement has on disk. */
+  public void trimQuarantined(String persistenceId) throws IOException {
+    long copied = latest.apply(persistenceId).highWatermark();
+    if (copied > 0) {
+      logs.log(persistenceId).settle();
+      for (Path old : quarantine.journalsOf(FolderNames.encode(persistenceId))) {
+        Salvage.deleteBelow(old, copied);
+      }
+    }
+  }
+}

@@ -1,0 +1,286 @@
+package io.tidemark.journal;
+
+import io.tidemark.journal.files.FolderNames;
+import io.tidemark.journal.files.OpenFiles;
+import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.journal.segment.DamagedSegment;
+import io.tidemark.journal.segment.EntryCursor;
+import io.tidemark.journal.segment.MendedSegment;
+import io.tidemark.journal.segment.SegmentFiles;
+import io.tidemark.journal.segment.SegmentHeader;
+import io.tidemark.journal.segment.StoredEntry;
+import io.tidemark.journal.snapshot.SnapshotFiles;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.log.LostEvents;
+import io.tidemark.log.MendProgress;
+import io.tidemark.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt to mend a replica's log, which may be in use meanwhile. It checks one segment after
+ * the other. It copies a damaged one into a {@link MendedSegment}, and replaces the lost events on
+ * the way. Each step reads about one segment. Not thread-safe.
+ *
+ * <p>Invariant: a file is deleted only when a flushed one has all of its readable entries.
+ */
+final class Mending implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Mending.class);
+
+  /** What the events up to some sequence number tell about those that follow. */
+  private static final class Trail {
+    private LogState state;
+    private long nextOffset;
+    private long highWatermark;
+
+    /** Akka's replay drops the events of a writer that returns after another one. */
+    private String writer = "repair";
+
+    void pass(StoredEntry entry) {
+      LogEvent event = LogStates.eventIn(entry.payload());
+      if (entry.sequenceNr() == state.sequenceNr() + 1) {
+        state = state.apply(event);
+      }
+      for (RecordBatch batch : LostEvents.liveBatches(state, entry.sequenceNr(), event)) {
+        nextOffset = batch.nextOffset();
+      }
+      if (event instanceof LogEvent.BatchesAppended appended) {
+        highWatermark = appended.highWatermark();
+      }
+      writer = entry.writerUuid();
+    }
+
+    Trail copy() {
+      Trail copy = new Trail();
+      copy.state = state;
+      copy.nextOffset = nextOffset;
+      copy.highWatermark = highWatermark;
+      copy.writer = writer;
+      return copy;
+    }
+  }
+
+  private final OpenFiles files = new OpenFiles(2);
+  private final SegmentLog log;
+  private final MendingBase base;
+  private Trail trail = new Trail();
+
+  /** The events up to here are done; −1 before the first step. */
+  private long done = -1;
+
+  /** The trail after the damaged segment, in case that it stays as it is. */
+  private Trail unmended;
+
+  /** The copy in progress, its source, and the lost events at its end; null when there is none. */
+  private MendedSegment mended;
+
+  private EntryCursor source;
+  private LostEvents lost;
+
+  /** Whether {@link #source} is at an entry that has not been copied yet. */
+  private boolean hasEntry;
+
+  Mending(SegmentLog log, MendingBase base) {
+    this.log = log;
+    this.base = base;
+    this.trail.state = base.state();
+  }
+
+  /**
+   * @param batches of the range that the last step lacked; empty when there are none
+   */
+  MendProgress step(List<RecordBatch> batches) throws IOException {
+    try {
+      if (done < 0) {
+        return begin();
+      }
+      if (mended != null && !batches.isEmpty()) {
+        lost.add(batches);
+        return copy();
+      }
+      if (mended != null) {
+        trail = unmended;
+        endCopy();
+      }
+      return checkNext();
+    } catch (IllegalStateException e) {
+      return new MendProgress.Impossible(e.getMessage());
+    }
+  }
+
+  private MendProgress begin() throws IOException {
+    if (base.deleted() > base.state().sequenceNr()) {
+      return new MendProgress.Impossible("no readable snapshot covers its deleted events");
+    }
+    base.restoreMarksAndSnapshots();
+    done = base.deleted();
+    return new MendProgress.Advanced();
+  }
+
+  private MendProgress checkNext() throws IOException {
+    boolean isOpen = log.isOpen();
+    // Before the files are listed, so that they have all events up to this end.
+    long end = isOpen ? log.acknowledged() : base.durable();
+    done = Math.max(done, log.deleted());
+    Path file = null;
+    long first = done + 1;
+    long last = Long.MAX_VALUE;
+    for (Path each : DamagedSegment.filesIn(log.folder())) {
+      long begin = SegmentFiles.firstSequenceNrIn(each);
+      if (begin > done + 1) {
+        last = begin - 1;
+        break;
+      }
+      file = each;
+      first = begin;
+    }
+    boolean isLast = last == Long.MAX_VALUE;
+    DamagedSegment segment = file == null ? null : DamagedSegment.open(files, file);
+    Trail before = trail.copy();
+    long expected = first;
+    boolean hasGap = false;
+    EntryCursor cursor = segment == null ? null : segment.cursorAt(SegmentHeader.SIZE);
+    long upTo = isLast && isOpen ? end : last;
+    while (cursor != null && expected <= upTo && cursor.search()) {
+      hasGap |= cursor.sequenceNr() != expected;
+      expected = cursor.sequenceNr() + 1;
+      trail.pass(cursor.entry());
+    }
+    last = isLast ? Math.max(end, isOpen ? 0 : expected - 1) : last;
+    if (last <= done) {
+      return new MendProgress.Finished();
+    }
+    if (!hasGap && expected > last && !segment.isFaulty()) {
+      done = last;
+      return isLast ? new MendProgress.Finished() : new MendProgress.Advanced();
+    }
+    unmended = trail;
+    trail = before;
+    return beginCopy(file, first, isLast && isOpen ? sealedEndAfter(first) : last);
+  }
+
+  /** The log may have begun further segments since its files were listed. */
+  private long sealedEndAfter(long first) throws IOException {
+    long end = log.seal();
+    for (Path file : DamagedSegment.filesIn(log.folder())) {
+      long begin = SegmentFiles.firstSequenceNrIn(file);
+      end = begin > first ? Math.min(end, begin - 1) : end;
+    }
+    return end;
+  }
+
+  private MendProgress beginCopy(Path file, long first, long last) throws IOException {
+    base.save();
+    FolderNames.create(log.folder(), log.persistenceId);
+    mended = new MendedSegment(log.folder(), first, last);
+    source = file == null ? null : DamagedSegment.open(files, file).cursorAt(SegmentHeader.SIZE);
+    hasEntry = source != null && source.search();
+    return copy();
+  }
+
+  /** Copies entries until the segment is complete or batches are needed. */
+  private MendProgress copy() throws IOException {
+    while (mended.next() <= mended.last()) {
+      if (lost != null && !lost.isReplaced()) {
+        LogEvent event = lost.next(trail.highWatermark);
+        if (event == null) {
+          return new MendProgress.Lacks(lost.missing());
+        }
+        append(entryOf(event));
+      } else if (hasEntry && source.sequenceNr() == mended.next()) {
+        append(source.entry());
+        hasEntry = source.search();
+      } else {
+        long last = Math.min(mended.last(), hasEntry ? source.sequenceNr() - 1 : Long.MAX_VALUE);
+        lost = lostEvents(mended.next(), last);
+        if (lost == null) {
+          return new MendProgress.Impossible(
+              "it is unknown which records its events %d to %d had".formatted(mended.next(), last));
+        }
+      }
+    }
+    mended.force();
+    log.replace(mended);
+    LOG.debug("Mended the segment of [{}] that ends at event {}", log.persistenceId, mended.last());
+    endCopy();
+    return new MendProgress.Advanced();
+  }
+
+  private void append(StoredEntry entry) throws IOException {
+    mended.append(entry);
+    trail.pass(entry);
+  }
+
+  private StoredEntry entryOf(LogEvent event) {
+    SnapshotFiles.Content content = LogStates.contentOf(event);
+    return new StoredEntry(
+        mended.next(),
+        System.currentTimeMillis(),
+        content.serializerId(),
+        content.manifest(),
+        "",
+        trail.writer,
+        ByteBuffer.wrap(content.payload()));
+  }
+
+  /** Null when their batches are unknown. */
+  private LostEvents lostEvents(long first, long last) throws IOException {
+    LogState state = trail.state;
+    long known = state.sequenceNr();
+    if (first <= known) {
+      long upTo = Math.min(last, known);
+      return LostEvents.within(state, first, upTo, trail.nextOffset, firstBatchIn(upTo, known));
+    }
+    return first == known + 1
+        ? LostEvents.following(state, last, firstBatchIn(last, Long.MAX_VALUE))
+        : null;
+  }
+
+  /** The first readable live batch in the events after one, up to another; null for none. */
+  private RecordBatch firstBatchIn(long after, long upTo) throws IOException {
+    List<Path> all = DamagedSegment.filesIn(log.folder());
+    for (int i = 0; i < all.size() && after < upTo; i++) {
+      if (i + 1 < all.size() && SegmentFiles.firstSequenceNrIn(all.get(i + 1)) <= after + 1) {
+        continue;
+      }
+      boolean isSource = SegmentFiles.firstSequenceNrIn(all.get(i)) <= after && hasEntry;
+      EntryCursor cursor =
+          DamagedSegment.open(files, all.get(i))
+              .cursorAt(isSource ? source.entryAt() : SegmentHeader.SIZE);
+      while (cursor.search()) {
+        long sequenceNr = cursor.sequenceNr();
+        if (sequenceNr > upTo) {
+          return null;
+        }
+        List<RecordBatch> live =
+            LostEvents.liveBatches(trail.state, sequenceNr, LogStates.eventIn(cursor.payload()));
+        if (sequenceNr > after && !live.isEmpty()) {
+          return live.get(0);
+        }
+      }
+    }
+    return null;
+  }
+
+  private void endCopy() throws IOException {
+    done = mended.last();
+    lost = null;
+    source = null;
+    close();
+  }
+
+  @Override
+  public void close() throws IOException {
+    files.close();
+    MendedSegment unfinished = mended;
+    mended = null;
+    if (unfinished != null) {
+      unfinished.close();
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.tidemark.journal;
+
+import io.tidemark.journal.files.UnreadableFileException;
+import io.tidemark.journal.log.DamagedLogException;
+import io.tidemark.journal.log.LogMarks;
+import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.journal.segment.DamagedSegment;
+import io.tidemark.journal.segment.SegmentFiles;
+import io.tidemark.journal.snapshot.SnapshotFiles;
+import io.tidemark.log.LogDamage;
+import io.tidemark.log.LogSerializer;
+import io.tidemark.log.LogState;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the state from which a log is mended, and restores the log's marks and snapshots. */
+final class MendingBase {
+
+  private final SegmentLog log;
+  private final SnapshotFiles snapshots;
+  private final List<SnapshotFiles.Key> damaged = new ArrayList<>();
+  private LogState state;
+  private boolean isSaved;
+  private long deleted;
+  private long durable;
+
+  /**
+   * @param latest the last state that the log's actor had in this process
+   */
+  MendingBase(SegmentLog log, SnapshotFiles snapshots, LogState latest) throws IOException {
+    this.log = log;
+    this.snapshots = snapshots;
+    this.state = latest;
+    this.isSaved = latest.sequenceNr() == 0;
+    for (SnapshotFiles.Key key : snapshots.list(log.persistenceId)) {
+      look(key);
+    }
+    try {
+      log.settle();
+      deleted = log.deleted();
+    } catch (IOException e) {
+      if (!LogDamage.isIn(e)) {
+        throw e;
+      }
+      assumeMarks();
+    }
+  }
+
+  private void look(SnapshotFiles.Key key) throws IOException {
+    try {
+      Optional<SnapshotFiles.Content> content = snapshots.load(log.persistenceId, key);
+      if (content.isEmpty()) {
+        damaged.add(key);
+      } else if (key.sequenceNr() >= state.sequenceNr()) {
+        state =
+            (LogState)
+                new LogSerializer(null)
+                    .fromBinary(content.get().payload(), content.get().manifest());
+        isSaved = true;
+      }
+    } catch (UnreadableFileException e) {
+      damaged.add(key);
+    } catch (NoSuchFileException deletedMeanwhile) {
+      // A newer snapshot has replaced it.
+    }
+  }
+
+  /** Events before the first file count as deleted, as far as the state does not need them. */
+  private void assumeMarks() throws IOException {
+    LogMarks marks;
+    try {
+      marks = LogMarks.read(log.persistenceId, log.folder());
+    } catch (DamagedLogException | UnreadableFileException e) {
+      marks = LogMarks.NONE;
+    }
+    List<Path> files = DamagedSegment.filesIn(log.folder());
+    long first = files.isEmpty() ? Long.MAX_VALUE : SegmentFiles.firstSequenceNrIn(files.get(0));
+    deleted = Math.max(marks.deleted(), Math.min(first, state.firstLiveSequenceNr()) - 1);
+    durable = Math.max(marks.durable(), state.sequenceNr());
+  }
+
+  LogState state() {
+    return state;
+  }
+
+  /** The highest deleted sequence number. */
+  long deleted() {
+    return deleted;
+  }
+
+  /** A log that cannot be opened has had the events up to here. */
+  long durable() {
+    return durable;
+  }
+
+  void restoreMarksAndSnapshots() throws IOException {
+    log.restoreMarks(new LogMarks(deleted, durable, 0, 0));
+    if (!damaged.isEmpty()
+        || state.sequenceNr() > 0 && snapshots.list(log.persistenceId).isEmpty()) {
+      save();
+      snapshots.delete(log.persistenceId, damaged);
+    }
+  }
+
+  /** Stores the state, because a mended segment lacks the lost events that had no batches. */
+  void save() throws IOException {
+    if (!isSaved) {
+      snapshots.save(
+          log.persistenceId,
+          new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis()),
+          LogStates.contentOf(state),
+          () -> {});
+      isSaved = true;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+package io.tidemark.journal;
+
+import io.tidemark.journal.files.OpenFiles;
+import io.tidemark.journal.segment.DamagedSegment;
+import io.tidemark.journal.segment.EntryCursor;
+import io.tidemark.journal.segment.SegmentHeader;
+import io.tidemark.log.LogEvent.BatchesAppended;
+import io.tidemark.log.LogEventCodec;
+import io.tidemark.log.MissingRange;
+import io.tidemark.record.RecordBatch;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds intact batches in the files of a log, for a replica that has lost them. It needs no state
+ * of the log, so it also reads logs that are quarantined or cannot be recovered. Thread-safe.
+ */
+final class Salvage {
+  private static final int MAX_PLACES = 16;
+
+  private record Place(Path file, long position) {}
+
+  private record Question(Path folder, MissingRange range) {}
+
+  /** Where the latest answers ended, because their receivers ask for the rest next. */
+  private final Map<Question, Place> ends = new LinkedHashMap<>();
+
+  /** The first batches of the range: at least one if it is here, and else at most these bytes. */
+  synchronized byte[] read(Path folder, MissingRange range, int maxBytes) throws IOException {
+    ByteArrayOutputStream found = new ByteArrayOutputStream();
+    List<Path> segments = DamagedSegment.filesIn(folder);
+    try (OpenFiles files = new OpenFiles(2)) {
+      Place known = ends.remove(new Question(folder, range));
+      int first = known == null ? -1 : segments.indexOf(known.file());
+      long position = first < 0 ? SegmentHeader.SIZE : known.position();
+      first = first < 0 ? lastBeginningUpTo(range.from(), segments, files) : first;
+      boolean isPast = false;
+      for (int i = first; i < segments.size() && !isPast; i++) {
+        DamagedSegment segment = DamagedSegment.open(files, segments.get(i));
+        isPast = collect(segment, position, range, maxBytes, found);
+        position = SegmentHeader.SIZE;
+      }
+    }
+    return found.toByteArray();
+  }
+
+  /** Returns whether later segments need not be read. */
+  private boolean collect(
+      DamagedSegment segment,
+      long position,
+      MissingRange range,
+      int maxBytes,
+      ByteArrayOutputStream found)
+      throws IOException {
+    MissingRange rest = range;
+    boolean wasCommitted = false;
+    EntryCursor cursor = segment.cursorAt(position);
+    for (BatchesAppended event = nextIn(cursor); event != null; event = nextIn(cursor)) {
+      for (RecordBatch batch : event.content().list()) {
+        boolean isNext = rest.beginsWith(batch);
+        if (found.size() > 0 && (!isNext || found.size() + batch.sizeInBytes() > maxBytes)) {
+          remember(rest, new Place(segment.file, cursor.entryAt()));
+          return true;
+        }
+        if (isNext) {
+          byte[] bytes = new byte[batch.sizeInBytes()];
+          batch.buffer().get(bytes);
+          found.writeBytes(bytes);
+          rest = rest.after(batch);
+        }
+        // Until then, a truncation may still bring the batch in a later segment.
+        wasCommitted = event.highWatermark() > range.from() && batch.leaderEpoch() >= range.epoch();
+      }
+    }
+    return found.size() > 0 || wasCommitted;
+  }
+
+  private void remember(MissingRange rest, Place place) {
+    ends.put(new Question(place.file().getParent(), rest), place);
+    if (ends.size() > MAX_PLACES) {
+      ends.remove(ends.keySet().iterator().next());
+    }
+  }
+
+  /**
+   * Deletes the oldest segments of a log that is not in use, as far as they end below an offset.
+   */
+  static void deleteBelow(Path folder, long offset) throws IOException {
+    List<Path> segments = DamagedSegment.filesIn(folder);
+    try (OpenFiles files = new OpenFiles(2)) {
+      int deleted = 0;
+      for (int i = 1; i < segments.size(); i++) {
+        long begin = firstOffsetIn(segments.get(i), files);
+        if (begin > offset) {
+          return;
+        }
+        for (; begin >= 0 && deleted < i; deleted++) {
+          DamagedSegment.open(files, segments.get(deleted)).remove();
+        }
+      }
+    }
+  }
+
+  private static int lastBeginningUpTo(long offset, List<Path> segments, OpenFiles files)
+      throws IOException {
+    for (int i = segments.size() - 1; i > 0; i--) {
+      long begin = firstOffsetIn(segments.get(i), files);
+      if (begin >= 0 && begin <= offset) {
+        return i;
+      }
+    }
+    return 0;
+  }
+
+  /** −1 when the segment has no readable batch. */
+  private static long firstOffsetIn(Path segment, OpenFiles files) throws IOException {
+    BatchesAppended first =
+        nextIn(DamagedSegment.open(files, segment).cursorAt(SegmentHeader.SIZE));
+    return first == null ? -1 : first.content().list().get(0).baseOffset();
+  }
+
+  /** The next readable event with batches; null when there is none. */
+  private static BatchesAppended nextIn(EntryCursor cursor) throws IOException {
+    while (cursor.search()) {
+      if (LogEventCodec.decode(cursor.payload()) instanceof BatchesAppended appended) {
+        return appended;
+      }
+    }
+    return null;
+  }
+}

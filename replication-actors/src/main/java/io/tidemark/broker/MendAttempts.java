@@ -1,0 +1,162 @@
+package io.tidemark.broker;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The attempts to mend one damaged log. In an attempt, the disk checks the log step by step and
+ * names each lost range. The other replicas are asked for it in turn, whether they are in sync or
+ * not. A range that none of them supplies is skipped, and needs a later attempt. A pure core.
+ */
+final class MendAttempts {
+  /** How long an answer may take, plus the pause before the attempt: a slow disk needs longer. */
+  static final long ANSWER_NANOS = 3_000_000_000L;
+
+  /** The pause between attempts doubles from the first value to the last. */
+ static final long FIRST_PAUSE_NANOS = 1_000_000_000;
+
+ static final long LAST_PAUSE_NANOS = 60_000_000_000L;
+
+  /** An attempt reads the whole log. So it is followed by a pause of this many times its length. */
+  private static final int REST = 10;
+
+  private enum Phase {
+    PAUSED,
+    AT_DISK,
+    FETCHING
+  }
+
+  private final int self;
+  private final PartitionId partition;
+  private Phase phase = Phase.PAUSED;
+  private long dueAt;
+  private long pause;
+  private long diskSince;
+  private long diskNanos;
+  private MissingRange range;
+
+  /** The brokers that may still supply the range. The first one has been asked. */
+  private final Deque<Broker> sources = new ArrayDeque<>();
+
+  private int lastSupplier = -1;
+  private boolean leaderRefused;
+  private boolean skipped;
+  private boolean leaderLacksSkipped;
+
+  MendAttempts(int self, PartitionId partition) {
+    this.self = self;
+    this.partition = partition;
+  }
+
+  boolean isRunning() {
+    return phase != Phase.PAUSED;
+  }
+
+  /** Returns whether the last attempt has skipped a range. */
+  boolean hasSkipped() {
+    return skipped;
+  }
+
+  /** Returns whether the leader has answered that it has no copy of a skipped range. */
+  boolean leaderLacksSkipped() {
+    return leaderLacksSkipped;
+  }
+
+  void startIfDue(long now, List<BrokerEffect> out) {
+    if (phase == Phase.PAUSED && now >= dueAt) {
+      skipped = false;
+      leaderLacksSkipped = false;
+      diskNanos = 0;
+      mend(List.of(), now, out);
+    }
+  }
+
+  private void mend(List<RecordBatch> batches, long now, List<BrokerEffect> out) {
+    phase = Phase.AT_DISK;
+    diskSince = now;
+    out.add(new BrokerEffect.MendLog(partition, batches));
+  }
+
+  /** Returns whether the attempt has ended. */
+  boolean mended(MendProgress progress, MetadataImage image, long now, List<BrokerEffect> out) {
+    if (phase != Phase.AT_DISK) {
+      return false;
+    }
+    diskNanos += now - diskSince;
+    if (progress instanceof MendProgress.Advanced) {
+      mend(List.of(), now, out);
+    } else if (progress instanceof MendProgress.Lacks lacks) {
+      range = lacks.range();
+      leaderRefused = false;
+      sources.clear();
+      sources.addAll(sourcesIn(image));
+      askNext(now, out);
+    } else {
+      phase = Phase.PAUSED;
+      pause =
+          Math.min(
+              Math.max(2 * pause, FIRST_PAUSE_NANOS), LAST_PAUSE_NANOS);
+      dueAt = now + Math.max(pause, REST * diskNanos);
+    }
+    return phase == Phase.PAUSED;
+  }
+
+  /** The likeliest come first. This broker is among them, as it may have a quarantined copy. */
+  private List<Broker> sourcesIn(MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    return (state == null ? List.<Integer>of() : state.replicas())
+        .stream()
+            .map(image.brokers()::get)
+            .filter(Objects::nonNull)
+            .sorted(
+                Comparator.comparing((Broker it) -> it.id() != lastSupplier)
+                    .thenComparing(it -> !it.eligible())
+                    .thenComparing(it -> it.id() == self))
+            .toList();
+  }
+
+  private void askNext(long now, List<BrokerEffect> out) {
+    if (sources.isEmpty()) {
+      skipped = true;
+      leaderLacksSkipped |= leaderRefused;
+      mend(List.of(), now, out);
+    } else {
+      phase = Phase.FETCHING;
+      dueAt = now + ANSWER_NANOS + pause;
+      out.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), range));
+    }
+  }
+
+  /** Takes the right batches from any broker, also from one that answers late. */
+  void fetched(BrokerInput.RangeFetched answer, int leader, long now, List<BrokerEffect> out) {
+    if (phase != Phase.FETCHING || answer.from() != range.from()) {
+      return;
+    }
+    List<RecordBatch> batches = range.batchesIn(answer.batches());
+    if (!batches.isEmpty()) {
+      lastSupplier = answer.brokerId();
+      mend(batches, now, out);
+    } else if (answer.brokerId() == sources.getFirst().id()) {
+      leaderRefused |= answer.brokerId() == leader && !answer.batches().hasRemaining();
+      sources.removeFirst();
+      askNext(now, out);
+    }
+  }
+
+  void timePassed(long now, List<BrokerEffect> out) {
+    if (phase == Phase.FETCHING && now >= dueAt) {
+      sources.removeFirst();
+      askNext(now, out);
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.tidemark.broker.actor;
+
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+
+/** Works on the files of this node's replicas, on other threads than the caller's. */
+public interface LogDisk {
+  /** See {@code BrokerEffect.MendLog}. Never fails. */
+  CompletionStage<MendProgress> mend(PartitionId partition, List<RecordBatch> batches);
+
+  /** Reads the first intact batches of a range, also from a quarantined log; may find none. */
+  CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes);
+
+  /** Moves the log of a stopped replica to a separate folder; it then starts with an empty one. */
+  CompletionStage<Void> quarantine(PartitionId partition);
+
+  /** Deletes the log of a stopped replica, with its snapshots and folders. */
+  CompletionStage<Void> erase(PartitionId partition);
+
+  /** Deletes a quarantined log. */
+  CompletionStage<Void> deleteQuarantined(PartitionId partition);
+
+  /** Deletes those files of a quarantined log whose records the new log has. */
+  CompletionStage<Void> trimQuarantined(PartitionId partition);
+
+  /** Sets the listener for damage that the disk's scrub finds in logs in use. It must not block. */
+  void onDamage(BiConsumer<PartitionId, String> listener);
+
+  /** Returns whether the disk is full and rejects records. */
+  boolean isFull();
+
+  /** The replicas that have a quarantined log. */
+  List<PartitionId> quarantined();
+}

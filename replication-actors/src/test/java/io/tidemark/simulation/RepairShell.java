@@ -1,0 +1,102 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.broker.BrokerEffect;
+import io.tidemark.broker.BrokerInput;
+import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Does the work of a broker's repairs on the simulated disk and network. */
+final class RepairShell {
+  private final BrokerShell broker;
+  private final Node node;
+  private final Simulation sim;
+
+  /** The batch that each attempt in progress has asked for last. */
+  private final Map<PartitionId, SimulatedBatch> asked = new HashMap<>();
+
+  RepairShell(BrokerShell broker) {
+    this.broker = broker;
+    this.node = broker.node();
+    this.sim = node.sim;
+  }
+
+  void mend(BrokerEffect.MendLog mend) {
+    node.after(
+        sim.chance.below(3 * MS),
+        Kind.DISK,
+        "a step of a repair",
+        () -> broker.give(new BrokerInput.Mended(mend.partition(), step(mend))));
+  }
+
+  private MendProgress step(BrokerEffect.MendLog mend) {
+    SimulatedLog log = node.log(mend.partition());
+    SimulatedBatch lacked = asked.remove(mend.partition());
+    if (node.isDamaged(mend.partition())) {
+      return new MendProgress.Impossible("its events are unknown");
+    } else if (node.fullUntil > sim.now) {
+      return new MendProgress.Failed("the disk is full");
+    } else if (log == null) {
+      return new MendProgress.Finished();
+    }
+    if (!mend.batches().isEmpty()) {
+      if (lacked == null || !mend.batches().get(0).buffer().equals(lacked.bytes())) {
+        throw new Violation("log", node + " mends " + lacked + " with another batch");
+      }
+      log.mend(lacked);
+      sim.coverage.count("batch-mended");
+    }
+    for (SimulatedBatch next : log.unreadable()) {
+      if (lacked == null || next.base() > lacked.base()) {
+        asked.put(mend.partition(), next);
+        return new MendProgress.Lacks(new MissingRange(next.base(), next.end(), next.epoch()));
+      }
+    }
+    return new MendProgress.Finished();
+  }
+
+  void fetch(BrokerEffect.FetchRange fetch) {
+    send(
+        fetch.from().id(),
+        new BrokerInput.RangeRequested(fetch.partition(), node.id, fetch.range()));
+  }
+
+  void supply(BrokerEffect.SupplyRange supply) {
+    MissingRange range = supply.range();
+    SimulatedBatch copy = node.intactCopy(supply.partition(), range.from(), range.epoch());
+    ByteBuffer batches = copy == null ? ByteBuffer.allocate(0) : copy.bytes();
+    if (copy != null && !sim.faults.isHealed() && sim.chance.happens(0.1)) {
+      batches = Faults.damaged(batches, sim.chance);
+    }
+    send(
+        supply.to().id(),
+        new BrokerInput.RangeFetched(supply.partition(), node.id, range.from(), batches));
+  }
+
+  private void send(int to, BrokerInput input) {
+    sim.network.send(
+        node.id,
+        to,
+        input,
+        () -> {
+          if (sim.node(to).isUp()) {
+            sim.node(to).broker().give(input);
+          }
+        });
+  }
+
+  /** Reports unreadable batches until they are mended, as the scrub does. */
+  void scrub() {
+    for (ReplicaShell replica : broker.replicas()) {
+      if (!replica.isStopped() && !replica.log.unreadable().isEmpty()) {
+        broker.damageFound(replica);
+      }
+    }
+  }
+}

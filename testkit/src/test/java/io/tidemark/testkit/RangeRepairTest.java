@@ -1,0 +1,211 @@
+package io.tidemark.testkit;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.journal.Storage;
+import io.tidemark.journal.segment.DamagedSegment;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.security.Caller;
+import io.tidemark.serialization.Serializer;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** {@code -Dtidemark.repair.mib=1024} runs the long form, with segments of the default size. */
+@Tag("long")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+class RangeRepairTest {
+  private static final int MIB = Integer.getInteger("tidemark.repair.mib", 16);
+  private static final int RECORD_BYTES = 16 << 10;
+  private static final int RECORDS = 200;
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+
+  @RegisterExtension
+  private static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.threeNodes()
+          .withSettings(
+              """
+              tidemark.storage.segment.max-size = %s
+              tidemark.replication.tail-cache = 1 MiB
+              tidemark.controller { session-timeout = 10 s, fetch-timeout = 3 s }
+              """
+                  .formatted(MIB < 1024 ? "256 KiB" : "64 MiB"));
+
+  private final Map<Integer, Path> directories = new HashMap<>();
+  private String topic;
+  private UUID topicId;
+
+  private void create(String name, int records) {
+    topic = name;
+    TIDEMARK.createTopic(topic, 1);
+    topicId = TestNodes.await(TIDEMARK.client().describeTopic(topic)).topicId();
+    NODES.forEach(node -> directories.put(node, FlippedBit.directoryOf(TIDEMARK, node)));
+    write(0, records);
+    TIDEMARK.awaitInSync(topic);
+  }
+
+  private void write(int from, int until) {
+    Producer<ByteBuffer, ByteBuffer> producer =
+        Producer.create(
+            ProducerSettings.create(
+                TIDEMARK.client(), Serializer.byteBuffer(), Serializer.byteBuffer()));
+    int atOnce = until > 10_000 ? 256 : 2;
+    for (int i = from; i < until; i += atOnce) {
+      IntStream.range(i, Math.min(until, i + atOnce))
+          .mapToObj(n -> ByteBuffer.allocate(RECORD_BYTES).putInt(0, n))
+          .map(value -> producer.send(new ProducerRecord<>(topic, 0, null, value)))
+          .toList()
+          .forEach(TestNodes::await);
+    }
+    TestNodes.await(producer.close());
+  }
+
+  private Path segment(int node, int number) throws IOException {
+    Path log = directories.get(node).resolve("journal").resolve(topicId + "-0%40" + node);
+    List<Path> all = DamagedSegment.filesIn(log);
+    return all.get(Math.floorMod(number, all.size()));
+  }
+
+  private static Path flip(Path segment) throws IOException {
+    try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
+      file.seek(70);
+      int was = file.read();
+      file.seek(70);
+      file.write(was ^ 4);
+    }
+    return segment;
+  }
+
+  private static Path delete(Path segment) throws IOException {
+    Files.delete(segment);
+    return segment;
+  }
+
+  /** Every read of a folder fails, as that of a bad sector does. */
+  private static Path makeUnreadable(Path segment) throws IOException {
+    return Files.createDirectory(delete(segment));
+  }
+
+  /** Reads all records from each replica, which finds the damage, until all are whole. */
+  private void assertAllBecomeWhole(int records, List<Path> damaged) throws IOException {
+    for (int node : NODES) {
+      int[] next = {0};
+      await().atMost(PATIENCE).ignoreExceptions().until(() -> readsAll(node, next, records));
+    }
+    await().atMost(PATIENCE).until(() -> damaged.stream().noneMatch(Files::exists));
+    TIDEMARK.awaitInSync(topic);
+    for (Path directory : directories.values()) {
+      await().atMost(PATIENCE).until(() -> OpenHandles.ofDeletedFilesIn(directory).isEmpty());
+    }
+  }
+
+  private boolean readsAll(int node, int[] next, int records) throws Exception {
+    FetchResponse answer;
+    do {
+      CompletableFuture<FetchResponse> answered = new CompletableFuture<>();
+      Node.of(TIDEMARK.node(node))
+          .broker()
+          .ask(
+              Caller.APPLICATION,
+              FetchRequest.reader(new PartitionId(topicId, 0), -1, next[0], 0, 1 << 20),
+              answered::complete);
+      answer = answered.get(10, TimeUnit.SECONDS);
+      for (RecordBatch batch : RecordBatches.list(answer.records())) {
+        batch
+            .records()
+            .forEach(it -> assertEquals(next[0]++, it.value().getInt(it.value().position())));
+      }
+    } while (answer.records().hasRemaining());
+    return next[0] == records;
+  }
+
+  private void assertNoLogWasReplaced() {
+    directories.values().forEach(it -> assertFalse(Files.exists(it.resolve("aside"))));
+  }
+
+  @Test
+  void three_replicas_that_are_damaged_in_different_places_become_whole() throws IOException {
+    create("running", RECORDS);
+
+    List<Path> damaged =
+        List.of(
+            flip(segment(1, 4)), delete(segment(1, 9)),
+            makeUnreadable(segment(2, 6)), flip(segment(2, 11)),
+            delete(segment(3, 0)), makeUnreadable(segment(3, 13)));
+
+    write(RECORDS, RECORDS + 10);
+    assertAllBecomeWhole(RECORDS + 10, damaged);
+    assertNoLogWasReplaced();
+  }
+
+  @Test
+  void three_replicas_that_cannot_be_recovered_become_whole() throws IOException {
+    create("stopped", RECORDS);
+    NODES.forEach(TIDEMARK::stop);
+    List<Path> damaged =
+        List.of(delete(segment(1, 0)), makeUnreadable(segment(2, 6)), delete(segment(3, -1)));
+
+    TIDEMARK.restart(1);
+    TIDEMARK.restart(2);
+    TIDEMARK.restart(3);
+
+    assertAllBecomeWhole(RECORDS, damaged);
+    write(RECORDS, RECORDS + 10);
+  }
+
+  @Test
+  void a_flipped_bit_costs_a_small_part_of_the_log_in_traffic() throws IOException {
+    int records = MIB * ((1 << 20) / RECORD_BYTES);
+    create("large", records);
+    int leader = TIDEMARK.leader(topic, 0);
+    long sentBefore = receivedBytes();
+    long began = System.nanoTime();
+
+    Path damaged = flip(segment(leader, MIB < 1024 ? 20 : 15));
+
+    assertAllBecomeWhole(records, List.of(damaged));
+    long sent = receivedBytes() - sentBefore;
+    System.out.printf(
+        "%d MiB: %d KiB of traffic, %d ms%n",
+        MIB, sent >> 10, (System.nanoTime() - began) / 1_000_000);
+    assertNotEquals(leader, TIDEMARK.leader(topic, 0));
+    assertTrue(sent > 0 && sent < ((long) MIB << 20) / 8, sent + " bytes");
+  }
+
+  /** The batches of repairs, and all that the nodes have appended to their logs. */
+  private static long receivedBytes() {
+    return NODES.stream()
+            .mapToLong(node -> Storage.get(TIDEMARK.node(node)).mender().suppliedBytes())
+            .sum()
+        + NODES.stream()
+            .mapToLong(node -> Storage.get(TIDEMARK.node(node)).metrics().bytes())
+            .sum();
+  }
+}
