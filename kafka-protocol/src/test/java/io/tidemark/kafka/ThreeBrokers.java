@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import io.tidemark.protocol.GroupRequests;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tidemark.cluster.internal.FreePorts;
@@ -298,7 +299,10 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   /** The partition whose leader coordinates the group. Returns when that coordinator answers. */
   public TopicPartition partitionOf(String group) throws Exception {
     admin.listConsumerGroupOffsets(group.isEmpty() ? name() : group).all().get();
-    return new TopicPartition(GROUPS, Utils.abs(group.hashCode()) % partitionsOf(GROUPS).size());
+    int count = partitionsOf(GROUPS).size();
+    int partition =
+        isKafka() ? Utils.abs(group.hashCode()) % count : GroupRequests.partitionOf(group, count);
+    return new TopicPartition(GROUPS, partition);
   }
 
   public Node coordinator(String group) throws Exception {
