@@ -408,14 +408,14 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               setup.settings(),
               new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
     }
-    boolean commitsAlone =
-        setup.subscription() instanceof Subscription.Assignment && setup.commits() != Commits.NONE;
+    boolean byHand = setup.subscription() instanceof Subscription.Assignment;
+ boolean commitsAlone = byHand && setup.commits() != Commits.NONE;
     PartitionFeed feed =
         new PartitionFeed(
             partition,
             topicId,
             start,
-            new PartitionFeed.Shared(handle, setup.memory(), commitsAlone));
+            new PartitionFeed.Shared(handle, setup.memory(), byHand, commitsAlone));
     if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
       failStream(
           new GroupException(

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import java.util.UUID;
 import io.tidemark.common.Header;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param timestamp milliseconds since the epoch
  * @param key null for none
  * @param value null for none
+ * @param topicId tells this topic from earlier and later ones with its name; null only in records
+ *     that an application has made
  */
 public record ConsumerRecord<K, V>(
     String topic,
@@ -23,4 +26,11 @@ public record ConsumerRecord<K, V>(
     long timestamp,
     @Nullable K key,
     @Nullable V value,
-    List<Header> headers) {}
+    List<Header> headers,
+    @Nullable UUID topicId) {
+
+  /** Without a topic ID, for tests. */
+  public ConsumerRecord(String topic, int partition, long offset, long nextOffset, int leaderEpoch, long timestamp, @Nullable K key, @Nullable V value, List<Header> headers) {
+    this(topic, partition, offset, nextOffset, leaderEpoch, timestamp, key, value, headers, null);
+  }
+}

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import java.util.UUID;
 import static java.util.Objects.requireNonNull;
 
 import io.tidemark.client.internal.RecordParts;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> {
   private final String topic;
+ private final UUID topicId;
   private final int partition;
   private final long from;
   private final long until;
@@ -49,10 +51,11 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * Checks the checksums of all batches. Records before {@code from}, and from {@code until} on,
    * are left out.
    */
-  FetchedRecords(String topic, int partition, FetchResponse response, long from, long until) {
+  FetchedRecords(String topic, UUID topicId, int partition, FetchResponse response, long from, long until) {
     this.all = RecordBatches.list(response.records());
     all.forEach(RecordBatch::validate);
     this.topic = topic;
+ this.topicId = topicId;
     this.partition = partition;
     this.from = from;
     this.until = Math.min(until, response.highWatermark());
@@ -105,7 +108,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, current.key()),
         RecordParts.deserialize(
             RecordPart.VALUE, values, topic, partition, offset, current.value()),
-        current.headers());
+        current.headers(), topicId);
   }
 
   void skip() {

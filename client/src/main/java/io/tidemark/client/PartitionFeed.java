@@ -43,9 +43,10 @@ final class PartitionFeed {
   /**
    * The same for all feeds of a consumer.
    *
-   * @param commitsAlone whether it commits offsets of partitions that were assigned by hand
+   * @param byHand whether its partitions were assigned by hand, and not by a group
+   * @param commitsAlone whether it commits the offsets of such partitions
    */
-  record Shared(ConsumerHandle consumer, FetchMemory memory, boolean commitsAlone) {}
+  record Shared(ConsumerHandle consumer, FetchMemory memory, boolean byHand, boolean commitsAlone) {}
 
   private final TopicPartition partition;
   private final Start start;
@@ -53,10 +54,14 @@ final class PartitionFeed {
   private final ConsumerSettings<?, ?> settings;
   private final ConsumerHandle consumer;
 
+  /** Whether positions of this feed are stored with its topic's ID, so that it must not change. */
+  private final boolean keepsTopic;
+
   /**
-   * A group replaces the feeds of a deleted topic. Nobody replaces one that was assigned by hand.
+   * The ID of the topic that the group has assigned; null for a partition assigned by hand. The
+   * group replaces the feeds of a deleted topic, so this one waits for that and reads no other.
    */
-  private final boolean commitsAlone;
+  private final @Nullable UUID assigned;
 
   private final int fetchMaxBytes;
   private final FetchMemory memory;
@@ -75,14 +80,17 @@ final class PartitionFeed {
    */
   PartitionFeed(TopicPartition partition, @Nullable UUID topicId, Start start, Shared shared) {
     this.partition = partition;
-    this.id = topicId == null ? null : new PartitionId(topicId, partition.partition());
+    UUID stored = start instanceof Start.At at ? at.topicId() : null;
+    UUID known = topicId == null ? stored : topicId;
+    this.id = known == null ? null : new PartitionId(known, partition.partition());
+    this.assigned = shared.byHand() ? null : topicId;
     this.start = start;
     this.settings = shared.consumer().settings();
     this.client = settings.client();
     this.fetchMaxBytes = settings.fetchMaxBytes();
     this.memory = shared.memory();
     this.consumer = shared.consumer();
-    this.commitsAlone = shared.commitsAlone();
+    this.keepsTopic = shared.commitsAlone() || stored != null;
     this.kill = KillSwitches.shared(partition.toString());
   }
 
@@ -150,7 +158,7 @@ final class PartitionFeed {
     }
     return Source.completionStageSource(
             client
-                .retryingReader(partition, settings.rack(), settings.isolation())
+                .retryingReader(partition, assigned, settings.rack(), settings.isolation())
                 .thenApply(this::fetches))
         .mapMaterializedValue(used -> notUsed());
   }
@@ -228,27 +236,28 @@ final class PartitionFeed {
               }
               if (id == null) {
                 id = new PartitionId(served.topicId(), partition.partition());
-              } else if (commitsAlone && !id.topicId().equals(served.topicId())) {
+              } else if (keepsTopic && !id.topicId().equals(served.topicId())) {
                 throw new ReadException(
                     ErrorCode.UNKNOWN_TOPIC_ID,
                     partition.topic(),
                     partition.partition(),
-                    "the topic was deleted and created again; restart the consumer");
+                    "the topic was deleted and created again, so the position belongs to another topic; restart the consumer, and clear a position that you have stored");
               }
-              return CompletableFuture.completedFuture(accept(served.response(), from, share));
+              return CompletableFuture.completedFuture(accept(served, from, share));
             })
         .thenCompose(result -> result);
   }
 
   private Pair<Place, Optional<Fetched>> accept(
-      FetchResponse response, Place from, FetchMemory.Share share) {
+      ReaderActor.Served served, Place from, FetchMemory.Share share) {
+ FetchResponse response = served.response();
     Place next = from.behind(response);
     if (next.offset() <= from.offset()) {
       return Pair.create(next, Optional.empty());
     }
     var records =
         new FetchedRecords(
-            partition.topic(), partition.partition(), response, from.offset(), next.offset());
+            partition.topic(), served.topicId(), partition.partition(), response, from.offset(), next.offset());
     share.fetched(next.offset() - 1, response.records().remaining());
     return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, share)));
   }

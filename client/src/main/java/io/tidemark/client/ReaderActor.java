@@ -86,7 +86,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private final String topic;
   private final int partition;
-  private final ClusterNodes nodes;
+  private final @Nullable UUID onlyTopic;
+ private final ClusterNodes nodes;
   private final TimerScheduler<Command> timers;
   private final ReaderCore core;
   private final ReplicaRefs replicas;
@@ -100,7 +101,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final CompletableFuture<Done> ended;
   private @Nullable UUID topicId;
 
-  /** The topic that the last records came from; null before the first. */
+  /** The topic that the caller's position came from; null before it has one. */
   private @Nullable UUID readFrom;
 
   /**
@@ -116,7 +117,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     context.setLoggerName(ReaderActor.class);
     this.topic = setup.topic();
     this.partition = setup.partition();
-    this.nodes = setup.nodes();
+    this.onlyTopic = setup.source().onlyTopic();
+ this.nodes = setup.nodes();
     this.ended = setup.ended();
     this.timers = timers;
     this.core = new ReaderCore(partition, setup.source().onlyBroker(), setup.source().rack());
@@ -135,8 +137,13 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
    *
    * @param onlyBroker the broker to read from; −1 for the leader or the replica that it proposes
    * @param rack the reader's rack; empty to read only from the leader
+   * @param onlyTopic the ID of the topic to read; null for whichever has the name
    */
-  record Source(int onlyBroker, String rack, IsolationLevel isolation) {
+  record Source(int onlyBroker, String rack, IsolationLevel isolation, @Nullable UUID onlyTopic) {
+    Source(int onlyBroker, String rack, IsolationLevel isolation) {
+      this(onlyBroker, rack, isolation, null);
+    }
+
     Source(int onlyBroker, String rack) {
       this(onlyBroker, rack, IsolationLevel.READ_UNCOMMITTED);
     }
@@ -218,7 +225,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       return this;
     }
     replicas.described(found);
-    if (found.partitions().size() <= partition) {
+    if (found.partitions().size() <= partition || (onlyTopic != null && !onlyTopic.equals(found.topicId()))) {
       return perform(core.described(null, null, now()));
     }
     if (topicId != null && !topicId.equals(found.topicId())) {
@@ -297,6 +304,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
           .result()
           .complete(new Served(deliver.response(), deliver.broker(), requireNonNull(topicId)));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
+ readFrom = readFrom == null ? topicId : readFrom;
       Call call = calls.remove().call();
       if (call instanceof Find find) {
         find.result().complete(deliver.offset());

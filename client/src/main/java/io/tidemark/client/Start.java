@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import org.jspecify.annotations.Nullable;
+import java.util.UUID;
 import java.time.Instant;
 
 /** Where to start reading a partition. */
@@ -7,8 +9,15 @@ public sealed interface Start {
 
   /**
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
+   * @param topicId of the topic that the offset belongs to; null when unknown. The stream fails
+   *     when the topic with this name has another ID, because it was deleted and created again
    */
-  record At(long offset, int lastEpoch) implements Start {}
+  record At(long offset, int lastEpoch, @Nullable UUID topicId) implements Start {
+    /** In whichever topic has the name. */
+    public At(long offset, int lastEpoch) {
+      this(offset, lastEpoch, null);
+    }
+  }
 
   /**
    * Starts at the first record with this timestamp or a later one; at the end when there is none.

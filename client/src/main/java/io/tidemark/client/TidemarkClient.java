@@ -182,10 +182,12 @@ public final class TidemarkClient {
 
   /**
    * Creates a reader whose calls have no time limit, so that a stream continues after any outage.
+   *
+   * @param topicId the only topic to read; null for whichever has the name
    */
   CompletionStage<PartitionReader> retryingReader(
-      TopicPartition partition, String rack, IsolationLevel isolation) {
-    ReaderActor.Source source = new ReaderActor.Source(-1, rack, isolation);
+      TopicPartition partition, @Nullable UUID topicId, String rack, IsolationLevel isolation) {
+    ReaderActor.Source source = new ReaderActor.Source(-1, rack, isolation, topicId);
     return readers.open(partition.topic(), partition.partition(), source, null);
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import java.util.UUID;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -32,7 +33,7 @@ class FetchedRecordsTest {
     ByteBuffer all = ByteBuffer.allocate(64 << 10);
     List.of(batches).forEach(all::put);
     FetchResponse response = FetchResponse.of(highWatermark, 0, 1, 9).withRecords(all.flip());
-    return new FetchedRecords("orders", 0, response, 0, Long.MAX_VALUE);
+    return new FetchedRecords("orders", new UUID(1, 1), 0, response, 0, Long.MAX_VALUE);
   }
 
   private static List<Long> nextOffsets(FetchedRecords records) {

@@ -272,7 +272,7 @@ class TidemarkClientTest {
     PartitionReader reader =
         get(
             client.retryingReader(
-                new TopicPartition("missing", 0), "", IsolationLevel.READ_UNCOMMITTED));
+                new TopicPartition("missing", 0), null, "", IsolationLevel.READ_UNCOMMITTED));
     CompletionStage<Long> before = reader.latest();
 
     reader.close();

@@ -1,20 +1,23 @@
 package io.tidemark.projection;
 
+import org.jspecify.annotations.Nullable;
+import java.util.UUID;
 import io.tidemark.client.Start;
 import io.tidemark.client.TopicPartition;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The last record that a projection is done with, as its store of offsets has it: {@code 41@3}, or
- * {@code 41} without the epoch.
+ * The last record that a projection is done with, as its store of offsets has it: {@code 41@3/} and
+ * the topic's ID. The epoch and the ID may be missing.
  *
  * @param offset from 0
  * @param leaderEpoch −1 when it is not known
+ * @param topicId null when it is not known
  */
-record StoredPosition(long offset, int leaderEpoch) {
+record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
   private static final int UNKNOWN = -1;
-  private static final Pattern FORMAT = Pattern.compile("(\\d{1,18})(?:@(\\d{1,9}))?");
+  private static final Pattern FORMAT = Pattern.compile("(\\d{1,18})(?:@(\\d{1,9}))?(?:/(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}))?");
 
   StoredPosition {
     if (offset < 0 || leaderEpoch < UNKNOWN) {
@@ -36,15 +39,15 @@ record StoredPosition(long offset, int leaderEpoch) {
               .formatted(partition, text));
     }
     int epoch = parts.group(2) == null ? UNKNOWN : Integer.parseInt(parts.group(2));
-    return new StoredPosition(Long.parseLong(parts.group(1)), epoch);
+    return new StoredPosition(Long.parseLong(parts.group(1)), epoch, parts.group(3) == null ? null : UUID.fromString(parts.group(3)));
   }
 
   Start next() {
-    return new Start.At(offset + 1, leaderEpoch);
+    return new Start.At(offset + 1, leaderEpoch, topicId);
   }
 
   @Override
   public String toString() {
-    return leaderEpoch == UNKNOWN ? Long.toString(offset) : offset + "@" + leaderEpoch;
+    return offset + (leaderEpoch == UNKNOWN ? "" : "@" + leaderEpoch) + (topicId == null ? "" : "/" + topicId);
   }
 }

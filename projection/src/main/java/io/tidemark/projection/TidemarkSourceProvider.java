@@ -30,7 +30,7 @@ import scala.Option;
  * again after a restart. It does not use a consumer group, so no other member can take its
  * partition away.
  *
- * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3}.
+ * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3}, and the topic's ID.
  * The offset also covers the transaction markers that directly follow the record. The value's key
  * is the partition's name. The epoch shows after a restart whether an unclean leader election has
  * replaced records that the projection had processed (KIP-320).
@@ -43,6 +43,7 @@ import scala.Option;
  *   <li>{@link io.tidemark.client.OffsetOutOfRangeException} when retention has deleted the next
  *       record
  *   <li>{@link io.tidemark.client.LogTruncationException} when records were replaced
+ *   <li>{@link io.tidemark.client.ReadException} when the topic was deleted and created again
  * </ul>
  *
  * Then call {@code ProjectionManagement.updateOffset} with {@link #offset} to continue elsewhere.
@@ -75,9 +76,11 @@ public final class TidemarkSourceProvider<K, V>
    */
   public static MergeableOffset<String> offset(
       TopicPartition partition, long offset, int leaderEpoch) {
-    return new MergeableOffset<>(
-        new scala.collection.immutable.Map.Map1<>(
-            partition.toString(), new StoredPosition(offset, leaderEpoch).toString()));
+    return offset(partition, new StoredPosition(offset, leaderEpoch, null));
+  }
+
+  private static MergeableOffset<String> offset(TopicPartition partition, StoredPosition position) {
+    return new MergeableOffset<>(new scala.collection.immutable.Map.Map1<>(partition.toString(), position.toString()));
   }
 
   @Override
@@ -105,8 +108,7 @@ public final class TidemarkSourceProvider<K, V>
   public MergeableOffset<String> extractOffset(ConsumerRecord<K, V> record) {
     return offset(
         new TopicPartition(record.topic(), record.partition()),
-        record.nextOffset() - 1,
-        record.leaderEpoch());
+        new StoredPosition(record.nextOffset() - 1, record.leaderEpoch(), record.topicId()));
   }
 
   /** The record's timestamp, in milliseconds since the epoch. */

@@ -188,8 +188,8 @@ class TidemarkSourceProviderTest {
     ActorRef<ProjectionBehavior.Command> projection = runOneByOne("resumed");
     awaitHandled("resumed", 10);
     projection.tell(ProjectionBehavior.stopMessage());
-    String epoch = Integer.toString(read("resumed", Optional.empty()).leaderEpoch());
-    assertEquals("9@" + epoch, stored("resumed"));
+    ConsumerRecord<String, String> first = read("resumed", Optional.empty());
+    assertEquals("9@" + first.leaderEpoch() + "/" + first.topicId(), stored("resumed"));
 
     write("resumed", 10, 20);
     runOneByOne("resumed");
@@ -261,6 +261,20 @@ class TidemarkSourceProviderTest {
     assertEquals("8", read("gone", Optional.empty()).value());
     assertEquals("8", readBehind("gone", 7, -1).value());
     assertEquals(4, failure(OffsetOutOfRangeException.class, "gone", 3, -1).offset());
+  }
+
+  @Test
+  void a_position_in_a_deleted_topic_skips_no_records_of_the_new_one() throws Exception {
+    TIDEMARK.createTopic("again", 1);
+    write("again", 0, 1);
+    var stored = provider("again").extractOffset(read("again", Optional.empty()));
+    await(TIDEMARK.client().admin().deleteTopic("again"));
+    TIDEMARK.createTopic("again", 1);
+    write("again", 0, 3);
+
+    Exception failure = assertThrows(Exception.class, () -> read("again", Optional.of(stored)));
+
+    assertTrue(failure.getMessage().contains("created again"), failure.getMessage());
   }
 
   @Test

@@ -1,5 +1,13 @@
 package io.tidemark.testkit;
 
+import org.awaitility.Awaitility;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.client.Transactional;
+import akka.stream.javadsl.Sink;
+import akka.stream.RestartSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -61,5 +69,49 @@ class RecreatedTopicTest {
 
     assertEquals(
         ErrorCode.UNKNOWN_TOPIC_ID, assertInstanceOf(ReadException.class, failureOf(done)).error());
+  }
+
+  private static List<String> invoices() {
+    return KIT.read("invoices", Deserializer.string(), IsolationLevel.READ_COMMITTED);
+  }
+
+  @Test
+  void a_transactional_stream_copies_each_record_of_the_new_topic_once() {
+    var producing = ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string());
+    var consuming = ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string()).withGroupId("billing");
+    KIT.createTopic("orders", 1);
+    KIT.createTopic("invoices", 1);
+    Consumer.Control billing =
+        Consumer.restartOnFailures(
+                RestartSettings.create(Duration.ofMillis(100), Duration.ofSeconds(1), 0.2),
+                () ->
+                    Transactional.source(consuming, Subscriptions.topics("orders"))
+                        .map(it -> it.produce(new ProducerRecord<>("invoices", "k", it.record().value())))
+                        .via(Transactional.flow(producing, "billing-1")))
+            .to(Sink.ignore())
+            .run(KIT.system());
+    List<String> orders = new ArrayList<>();
+    for (int creation = 0; creation < Integer.getInteger("tidemark.creations", 3); creation++) {
+      if (creation > 0) {
+        KIT.client().admin().deleteTopic("orders").toCompletableFuture().join();
+        KIT.createTopic("orders", 1);
+      }
+      String order = "order " + creation;
+      Producer<String, String> producer = Producer.create(producing);
+      producer.send(new ProducerRecord<>("orders", order)).toCompletableFuture().join();
+      producer.close();
+      orders.add(order);
+      // The group has an offset in the new topic only when a feed of that topic has read the record.
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> invoices().contains(order) && hasOffset("billing"));
+    }
+    billing.shutdown().toCompletableFuture().join();
+
+    assertEquals(orders, invoices());
+  }
+
+  private static boolean hasOffset(String group) {
+    return !KIT.client().admin().describeGroup(group).toCompletableFuture().join().partitions().isEmpty();
   }
 }
