@@ -70,7 +70,7 @@ class DispatchTest {
               "Groups GroupRequest",
               "refused: GroupCoordinator handles the others",
               "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
-                  + " JoinGroup SyncGroup WriteMarker"),
+                  + " DescribeProducers JoinGroup SyncGroup WriteMarker"),
           new Exemption(
               "LeaderRole ReplicaRequest",
               "refused with INVALID_REQUEST",
@@ -119,8 +119,8 @@ class DispatchTest {
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
-              "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets JoinGroup Leave"
-                  + " ListGroups SyncGroup WriteMarker"),
+              "ClassicHeartbeat DeleteGroup DescribeGroup DescribeProducers FetchOffsets"
+                  + " JoinGroup Leave ListGroups SyncGroup WriteMarker"),
           new Exemption(
               "TransactionActor TransactionEffect",
               "all results go to the caller",

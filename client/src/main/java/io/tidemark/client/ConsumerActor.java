@@ -409,7 +409,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
               new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
     }
     boolean byHand = setup.subscription() instanceof Subscription.Assignment;
- boolean commitsAlone = byHand && setup.commits() != Commits.NONE;
+    boolean commitsAlone = byHand && setup.commits() != Commits.NONE;
     PartitionFeed feed =
         new PartitionFeed(
             partition,

@@ -1,8 +1,8 @@
 package io.tidemark.client;
 
-import java.util.UUID;
 import io.tidemark.common.Header;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,16 @@ public record ConsumerRecord<K, V>(
     @Nullable UUID topicId) {
 
   /** Without a topic ID, for tests. */
-  public ConsumerRecord(String topic, int partition, long offset, long nextOffset, int leaderEpoch, long timestamp, @Nullable K key, @Nullable V value, List<Header> headers) {
+  public ConsumerRecord(
+      String topic,
+      int partition,
+      long offset,
+      long nextOffset,
+      int leaderEpoch,
+      long timestamp,
+      @Nullable K key,
+      @Nullable V value,
+      List<Header> headers) {
     this(topic, partition, offset, nextOffset, leaderEpoch, timestamp, key, value, headers, null);
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-import java.util.UUID;
 import static java.util.Objects.requireNonNull;
 
 import io.tidemark.client.internal.RecordParts;
@@ -16,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBuffer>> {
   private final String topic;
- private final UUID topicId;
+  private final UUID topicId;
   private final int partition;
   private final long from;
   private final long until;
@@ -51,11 +51,12 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
    * Checks the checksums of all batches. Records before {@code from}, and from {@code until} on,
    * are left out.
    */
-  FetchedRecords(String topic, UUID topicId, int partition, FetchResponse response, long from, long until) {
+  FetchedRecords(
+      String topic, UUID topicId, int partition, FetchResponse response, long from, long until) {
     this.all = RecordBatches.list(response.records());
     all.forEach(RecordBatch::validate);
     this.topic = topic;
- this.topicId = topicId;
+    this.topicId = topicId;
     this.partition = partition;
     this.from = from;
     this.until = Math.min(until, response.highWatermark());
@@ -108,7 +109,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, current.key()),
         RecordParts.deserialize(
             RecordPart.VALUE, values, topic, partition, offset, current.value()),
-        current.headers(), topicId);
+        current.headers(),
+        topicId);
   }
 
   void skip() {

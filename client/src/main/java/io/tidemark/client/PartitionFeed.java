@@ -46,7 +46,8 @@ final class PartitionFeed {
    * @param byHand whether its partitions were assigned by hand, and not by a group
    * @param commitsAlone whether it commits the offsets of such partitions
    */
-  record Shared(ConsumerHandle consumer, FetchMemory memory, boolean byHand, boolean commitsAlone) {}
+  record Shared(
+      ConsumerHandle consumer, FetchMemory memory, boolean byHand, boolean commitsAlone) {}
 
   private final TopicPartition partition;
   private final Start start;
@@ -250,14 +251,19 @@ final class PartitionFeed {
 
   private Pair<Place, Optional<Fetched>> accept(
       ReaderActor.Served served, Place from, FetchMemory.Share share) {
- FetchResponse response = served.response();
+    FetchResponse response = served.response();
     Place next = from.behind(response);
     if (next.offset() <= from.offset()) {
       return Pair.create(next, Optional.empty());
     }
     var records =
         new FetchedRecords(
-            partition.topic(), served.topicId(), partition.partition(), response, from.offset(), next.offset());
+            partition.topic(),
+            served.topicId(),
+            partition.partition(),
+            response,
+            from.offset(),
+            next.offset());
     share.fetched(next.offset() - 1, response.records().remaining());
     return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, share)));
   }

@@ -189,7 +189,8 @@ public final class PartitionReader {
         .thenApply(
             served -> {
               var records =
-                  new FetchedRecords(topic, served.topicId(), partition, served.response(), from.offset(), until);
+                  new FetchedRecords(
+                      topic, served.topicId(), partition, served.response(), from.offset(), until);
               return Optional.of(Pair.create(from.behind(served.response()), records));
             });
   }

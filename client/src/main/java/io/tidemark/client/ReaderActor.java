@@ -87,7 +87,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final String topic;
   private final int partition;
   private final @Nullable UUID onlyTopic;
- private final ClusterNodes nodes;
+  private final ClusterNodes nodes;
   private final TimerScheduler<Command> timers;
   private final ReaderCore core;
   private final ReplicaRefs replicas;
@@ -118,7 +118,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     this.topic = setup.topic();
     this.partition = setup.partition();
     this.onlyTopic = setup.source().onlyTopic();
- this.nodes = setup.nodes();
+    this.nodes = setup.nodes();
     this.ended = setup.ended();
     this.timers = timers;
     this.core = new ReaderCore(partition, setup.source().onlyBroker(), setup.source().rack());
@@ -225,7 +225,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       return this;
     }
     replicas.described(found);
-    if (found.partitions().size() <= partition || (onlyTopic != null && !onlyTopic.equals(found.topicId()))) {
+    if (found.partitions().size() <= partition
+        || (onlyTopic != null && !onlyTopic.equals(found.topicId()))) {
       return perform(core.described(null, null, now()));
     }
     if (topicId != null && !topicId.equals(found.topicId())) {
@@ -304,7 +305,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
           .result()
           .complete(new Served(deliver.response(), deliver.broker(), requireNonNull(topicId)));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
- readFrom = readFrom == null ? topicId : readFrom;
+      readFrom = readFrom == null ? topicId : readFrom;
       Call call = calls.remove().call();
       if (call instanceof Find find) {
         find.result().complete(deliver.offset());

@@ -1,8 +1,8 @@
 package io.tidemark.client;
 
-import org.jspecify.annotations.Nullable;
-import java.util.UUID;
 import java.time.Instant;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Where to start reading a partition. */
 public sealed interface Start {

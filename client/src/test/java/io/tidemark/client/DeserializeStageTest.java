@@ -34,7 +34,10 @@ class DeserializeStageTest {
         ID.topicId(),
         new Start.Earliest(),
         new PartitionFeed.Shared(
-            new ConsumerHandle(null, new CompletableFuture<>(), settings, null), memory, true, true));
+            new ConsumerHandle(null, new CompletableFuture<>(), settings, null),
+            memory,
+            true,
+            true));
   }
 
   @Test

@@ -1,9 +1,9 @@
 package io.tidemark.kafka;
 
-import io.tidemark.protocol.GroupRequests;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.protocol.GroupRequests;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.DataInputStream;
 import java.io.IOException;

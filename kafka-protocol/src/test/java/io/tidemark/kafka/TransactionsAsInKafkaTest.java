@@ -3,6 +3,7 @@ package io.tidemark.kafka;
 import static io.tidemark.kafka.ThreeBrokers.name;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -35,5 +36,51 @@ class TransactionsAsInKafkaTest {
     }
     assertEquals(List.of("0", "1"), BROKERS.committedValues(output));
     ThreeBrokers.until(() -> BROKERS.committed(group, input) == 2);
+  }
+
+  /** KIP-664: find-hanging and abort begin with this request. */
+  @Test
+  void an_operator_sees_the_transaction_that_holds_a_groups_offsets() throws Exception {
+    TopicPartition input = new TopicPartition(BROKERS.topic(1), 0);
+    String group = name();
+    TopicPartition log = BROKERS.partitionOf(group);
+    try (var consumer = BROKERS.consumer(group, "classic");
+        var producer = BROKERS.transactional(name())) {
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(input, new OffsetAndMetadata(1)), consumer.groupMetadata());
+      assertEquals(1, openTransactions(log));
+
+      producer.abortTransaction();
+      ThreeBrokers.until(() -> openTransactions(log) == 0);
+    }
+  }
+
+  private static long openTransactions(TopicPartition partition) throws Exception {
+    var known = BROKERS.admin().describeProducers(List.of(partition)).partitionResult(partition);
+    return known.get().activeProducers().stream()
+        .filter(it -> it.currentTransactionStartOffset().isPresent())
+        .count();
+  }
+
+  /**
+   * Each start of this producer has a new transactional id, so only the time-out ends the old one.
+   */
+  @Test
+  void pending_offsets_of_a_dead_producer_end_with_its_time_out() throws Exception {
+    TopicPartition input = new TopicPartition(BROKERS.topicWithRecords(1, 3), 0);
+    String group = name();
+    try (var consumer = BROKERS.consumer(group, "classic")) {
+      var producer = BROKERS.transactional(name(), "transaction.timeout.ms", "2000");
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(input, new OffsetAndMetadata(3)), consumer.groupMetadata());
+      producer.close(Duration.ZERO);
+      BROKERS.moveCoordinator(group, BROKERS.coordinator(group).id() % 3 + 1);
+
+      consumer.subscribe(List.of(input.topic()));
+
+      assertEquals(List.of("0", "1", "2"), ThreeBrokers.take(consumer, 3));
+    }
   }
 }

@@ -1,48 +1,184 @@
 package io.tidemark.log;
 
+import io.tidemark.record.Varint;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
  * The aborted transactions of a log, in the order of their markers. It follows from the log alone,
  * so all replicas agree on it (KIP-98). Immutable.
+ *
+ * <p>It is in the heap as long as the markers are in the log. So its entries are packed, which
+ * takes about 5 bytes for each.
  */
-public record AbortedIndex(TreePVector<Entry> entries) {
+public final class AbortedIndex {
+
   /**
    * @param openFrom no transaction with a later marker begins before this offset
    */
-  public record Entry(long producerId, long firstOffset, long markerOffset, long openFrom) {
-    static final int BYTES = 4 * Long.BYTES;
-  }
+  public record Entry(long producerId, long firstOffset, long markerOffset, long openFrom) {}
 
   public static final AbortedIndex EMPTY = new AbortedIndex(TreePVector.empty());
+
+  private final PVector<Chunk> chunks;
+
+  AbortedIndex(PVector<Chunk> chunks) {
+    this.chunks = chunks;
+  }
+
+  List<Chunk> chunks() {
+    return chunks;
+  }
+
+  /** Unpacks all entries. */
+  public List<Entry> entries() {
+    return chunks.stream().flatMap(chunk -> chunk.entries().stream()).toList();
+  }
+
+  /** An estimate of the packed size that needs no pass over the chunks. */
+  long estimatedBytes() {
+    return chunks.isEmpty()
+        ? 0
+        : (long) chunks.size() * chunks.get(chunks.size() / 2).bytes().length;
+  }
 
   /** The aborted transactions that overlap the offsets [{@code from}, {@code until}). */
   public List<Entry> overlapping(long from, long until) {
     List<Entry> found = new ArrayList<>();
-    for (int i = firstFrom(from); i < entries.size(); i++) {
-      Entry entry = entries.get(i);
-      if (entry.firstOffset() < until) {
-        found.add(entry);
-      }
-      if (entry.openFrom() >= until) {
-        break;
+    for (int i = chunkFrom(from); i < chunks.size(); i++) {
+      for (Entry entry : chunks.get(i).entries()) {
+        if (entry.markerOffset() >= from && entry.firstOffset() < until) {
+          found.add(entry);
+        }
+        if (entry.markerOffset() >= from && entry.openFrom() >= until) {
+          return found;
+        }
       }
     }
     return found;
   }
 
   AbortedIndex plus(Entry entry) {
-    return new AbortedIndex(entries.plus(entry));
+    int last = chunks.size() - 1;
+    return new AbortedIndex(
+        last < 0 || chunks.get(last).isFull()
+            ? chunks.plus(Chunk.EMPTY.plus(entry))
+            : chunks.with(last, chunks.get(last).plus(entry)));
   }
 
   /** Keeps the entries whose markers are in [{@code from}, {@code until}). */
   AbortedIndex keep(long from, long until) {
-    return new AbortedIndex(entries.subList(firstFrom(from), firstFrom(until)));
+    PVector<Chunk> kept =
+        chunks.subList(chunkFrom(from), Math.min(chunks.size(), chunkFrom(until) + 1));
+    kept = trimmed(kept, kept.size() - 1, from, until);
+    return new AbortedIndex(trimmed(kept, 0, from, until));
   }
 
-  private int firstFrom(long offset) {
-    return BinarySearch.first(entries, entry -> entry.markerOffset() >= offset);
+  private static PVector<Chunk> trimmed(PVector<Chunk> chunks, int index, long from, long until) {
+    if (chunks.isEmpty()) {
+      return chunks;
+    }
+    Chunk rest = Chunk.EMPTY;
+    for (Entry entry : chunks.get(index).entries()) {
+      if (entry.markerOffset() >= from && entry.markerOffset() < until) {
+        rest = rest.plus(entry);
+      }
+    }
+    return rest == Chunk.EMPTY ? chunks.minus(index) : chunks.with(index, rest);
+  }
+
+  /** The first chunk with a marker at this offset or later. */
+  private int chunkFrom(long offset) {
+    return BinarySearch.first(chunks, chunk -> chunk.last().markerOffset() >= offset);
+  }
+
+  /** The borders of the chunks depend on a replica's history, and do not count. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof AbortedIndex that
+        && (chunks == that.chunks || entries().equals(that.entries()));
+  }
+
+  @Override
+  public int hashCode() {
+    return entries().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return entries().toString();
+  }
+
+  /**
+   * Consecutive entries, packed. Each is four varints: the distances of its producer ID and its
+   * marker from the previous entry's, and those of its other offsets from its marker. Immutable.
+   */
+  static final class Chunk {
+    private static final int FULL_BYTES = 512;
+
+    static final Chunk EMPTY = new Chunk(new byte[0], new Entry(0, 0, 0, 0));
+
+    private final byte[] bytes;
+    private final Entry last;
+
+    private Chunk(byte[] bytes, Entry last) {
+      this.bytes = bytes;
+      this.last = last;
+    }
+
+    /**
+     * @param bytes of a chunk with at least one entry
+     */
+    static Chunk of(byte[] bytes) {
+      List<Entry> entries = unpack(bytes);
+      if (entries.isEmpty()) {
+        throw new IllegalArgumentException("an empty chunk of aborted transactions");
+      }
+      return new Chunk(bytes, entries.get(entries.size() - 1));
+    }
+
+    /** Nobody may change them. */
+    byte[] bytes() {
+      return bytes;
+    }
+
+    Entry last() {
+      return last;
+    }
+
+    boolean isFull() {
+      return bytes.length >= FULL_BYTES;
+    }
+
+    Chunk plus(Entry entry) {
+      ByteBuffer out = ByteBuffer.allocate(bytes.length + 4 * Varint.MAX_LONG_BYTES).put(bytes);
+      long marker = entry.markerOffset();
+      Varint.put(out, entry.producerId() - last.producerId());
+      Varint.put(out, marker - last.markerOffset());
+      Varint.put(out, marker - entry.firstOffset());
+      Varint.put(out, marker - entry.openFrom());
+      return new Chunk(Arrays.copyOf(out.array(), out.position()), entry);
+    }
+
+    List<Entry> entries() {
+      return unpack(bytes);
+    }
+
+    private static List<Entry> unpack(byte[] bytes) {
+      List<Entry> entries = new ArrayList<>();
+      long producerId = 0;
+      long marker = 0;
+      for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
+        producerId += Varint.get(in);
+        marker += Varint.get(in);
+        entries.add(
+            new Entry(producerId, marker - Varint.get(in), marker, marker - Varint.get(in)));
+      }
+      return entries;
+    }
   }
 }

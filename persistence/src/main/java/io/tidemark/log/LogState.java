@@ -141,7 +141,7 @@ public record LogState(
    */
   long bytesWorthASnapshot() {
     long index = (long) OffsetIndex.POINT_BYTES * layout.index().size();
-    long aborted = (long) AbortedIndex.Entry.BYTES * transactions().aborted().entries().size();
+    long aborted = transactions().aborted().estimatedBytes();
     return Math.max(Layout.SMALLEST_SPAN, 100 * (index + aborted));
   }
 

@@ -30,9 +30,9 @@ public record Transactions(
     public static final Open NONE = new Open((short) -1, Long.MAX_VALUE);
   }
 
-  /** A marker in the log. */
-  public record Marker(short producerEpoch, int coordinatorEpoch, long offset) {
-    public static final Marker NONE = new Marker((short) -1, -1, -1);
+  /** A {@link TransactionMarker} in the log. */
+  public record Marker(short producerEpoch, int coordinatorEpoch, long offset, long transaction) {
+    public static final Marker NONE = new Marker((short) -1, -1, -1, TransactionMarker.UNNUMBERED);
   }
 
   /** The offset of a marker, with its producer's state before it. */
@@ -116,7 +116,13 @@ public record Transactions(
     return new Transactions(
         stillOpen,
         withRoomFor(id, maxProducers)
-            .plus(id, new Marker(marker.producerEpoch(), marker.coordinatorEpoch(), offset)),
+            .plus(
+                id,
+                new Marker(
+                    marker.producerEpoch(),
+                    marker.coordinatorEpoch(),
+                    offset,
+                    marker.transaction())),
         List.copyOf(kept),
         committed == 0 ? undoableFrom : recent.get(committed - 1).offset() + 1,
         marker.commit() || !isOpen(id)

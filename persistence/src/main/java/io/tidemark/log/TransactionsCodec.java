@@ -3,16 +3,18 @@ package io.tidemark.log;
 import io.tidemark.log.Transactions.Ended;
 import io.tidemark.log.Transactions.Marker;
 import io.tidemark.log.Transactions.Open;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
+import org.pcollections.TreePVector;
 
 /** Encodes the {@link Transactions} of a log's snapshot. */
 final class TransactionsCodec {
   private static final int OPEN_BYTES = 2 + 8;
-  private static final int MARKER_BYTES = 2 + 4 + 8;
+  private static final int MARKER_BYTES = 2 + 4 + 8 + 8;
 
   private TransactionsCodec() {}
 
@@ -22,7 +24,7 @@ final class TransactionsCodec {
         + all.open().size() * (8 + OPEN_BYTES)
         + all.markers().size() * (8 + MARKER_BYTES)
         + all.recent().size() * (16 + OPEN_BYTES + MARKER_BYTES)
-        + all.aborted().entries().size() * AbortedIndex.Entry.BYTES;
+        + all.aborted().chunks().stream().mapToInt(it -> Integer.BYTES + it.bytes().length).sum();
   }
 
   static void put(ByteBuffer out, Transactions all) {
@@ -35,11 +37,8 @@ final class TransactionsCodec {
       put(out.putLong(ended.producerId()).putLong(ended.offset()), ended.open());
       put(out, ended.previous());
     }
-    out.putInt(all.aborted().entries().size());
-    for (AbortedIndex.Entry entry : all.aborted().entries()) {
-      out.putLong(entry.producerId()).putLong(entry.firstOffset());
-      out.putLong(entry.markerOffset()).putLong(entry.openFrom());
-    }
+    out.putInt(all.aborted().chunks().size());
+    all.aborted().chunks().forEach(chunk -> out.putInt(chunk.bytes().length).put(chunk.bytes()));
     out.putLong(all.undoableFrom());
   }
 
@@ -49,6 +48,7 @@ final class TransactionsCodec {
 
   private static void put(ByteBuffer out, Marker marker) {
     out.putShort(marker.producerEpoch()).putInt(marker.coordinatorEpoch()).putLong(marker.offset());
+    out.putLong(marker.transaction());
   }
 
   static Transactions get(ByteBuffer in) {
@@ -64,13 +64,18 @@ final class TransactionsCodec {
     for (int left = in.getInt(); left > 0; left--) {
       recent.add(new Ended(in.getLong(), in.getLong(), open(in), marker(in)));
     }
-    AbortedIndex aborted = AbortedIndex.EMPTY;
+    TreePVector<AbortedIndex.Chunk> chunks = TreePVector.empty();
     for (int left = in.getInt(); left > 0; left--) {
-      aborted =
-          aborted.plus(
-              new AbortedIndex.Entry(in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+      int length = in.getInt();
+      if (length < 0 || length > in.remaining()) {
+        throw new BufferUnderflowException();
+      }
+      byte[] bytes = new byte[length];
+      in.get(bytes);
+      chunks = chunks.plus(AbortedIndex.Chunk.of(bytes));
     }
-    return new Transactions(open, markers, List.copyOf(recent), in.getLong(), aborted);
+    return new Transactions(
+        open, markers, List.copyOf(recent), in.getLong(), new AbortedIndex(chunks));
   }
 
   private static Open open(ByteBuffer in) {
@@ -78,6 +83,6 @@ final class TransactionsCodec {
   }
 
   private static Marker marker(ByteBuffer in) {
-    return new Marker(in.getShort(), in.getInt(), in.getLong());
+    return new Marker(in.getShort(), in.getInt(), in.getLong(), in.getLong());
   }
 }

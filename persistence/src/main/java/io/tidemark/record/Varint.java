@@ -1,15 +1,37 @@
 package io.tidemark.record;
 
+import java.nio.ByteBuffer;
+
 /**
  * Encodes integers with a variable length. Each byte has seven bits, lowest first, and its top bit
  * is set if another byte follows. Zig-zag encoding moves the sign into the lowest bit, so that −1
  * is short.
  */
-final class Varint {
+public final class Varint {
   static final int MAX_INT_BYTES = 5;
-  static final int MAX_LONG_BYTES = 10;
+  public static final int MAX_LONG_BYTES = 10;
 
   private Varint() {}
+
+  public static void put(ByteBuffer out, long value) {
+    long raw = zigzag(value);
+    for (; (raw & ~0x7fL) != 0; raw >>>= 7) {
+      out.put((byte) (raw | 0x80));
+    }
+    out.put((byte) raw);
+  }
+
+  /** For bytes that a checksum has verified. {@code RecordReader} reads those of clients. */
+  public static long get(ByteBuffer in) {
+    long raw = 0;
+    for (int shift = 0; ; shift += 7) {
+      byte next = in.get();
+      raw |= (next & 0x7fL) << shift;
+      if (next >= 0) {
+        return unzigzag(raw);
+      }
+    }
+  }
 
   static int zigzag(int value) {
     return (value << 1) ^ (value >> 31);

@@ -1,11 +1,11 @@
 package io.tidemark.projection;
 
-import org.jspecify.annotations.Nullable;
-import java.util.UUID;
 import io.tidemark.client.Start;
 import io.tidemark.client.TopicPartition;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last record that a projection is done with, as its store of offsets has it: {@code 41@3/} and
@@ -17,7 +17,9 @@ import java.util.regex.Pattern;
  */
 record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
   private static final int UNKNOWN = -1;
-  private static final Pattern FORMAT = Pattern.compile("(\\d{1,18})(?:@(\\d{1,9}))?(?:/(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}))?");
+  private static final Pattern FORMAT =
+      Pattern.compile(
+          "(\\d{1,18})(?:@(\\d{1,9}))?(?:/(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}))?");
 
   StoredPosition {
     if (offset < 0 || leaderEpoch < UNKNOWN) {
@@ -39,7 +41,10 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
               .formatted(partition, text));
     }
     int epoch = parts.group(2) == null ? UNKNOWN : Integer.parseInt(parts.group(2));
-    return new StoredPosition(Long.parseLong(parts.group(1)), epoch, parts.group(3) == null ? null : UUID.fromString(parts.group(3)));
+    return new StoredPosition(
+        Long.parseLong(parts.group(1)),
+        epoch,
+        parts.group(3) == null ? null : UUID.fromString(parts.group(3)));
   }
 
   Start next() {
@@ -48,6 +53,8 @@ record StoredPosition(long offset, int leaderEpoch, @Nullable UUID topicId) {
 
   @Override
   public String toString() {
-    return offset + (leaderEpoch == UNKNOWN ? "" : "@" + leaderEpoch) + (topicId == null ? "" : "/" + topicId);
+    return offset
+        + (leaderEpoch == UNKNOWN ? "" : "@" + leaderEpoch)
+        + (topicId == null ? "" : "/" + topicId);
   }
 }

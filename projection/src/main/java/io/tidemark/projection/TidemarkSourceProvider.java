@@ -30,10 +30,10 @@ import scala.Option;
  * again after a restart. It does not use a consumer group, so no other member can take its
  * partition away.
  *
- * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3}, and the topic's ID.
- * The offset also covers the transaction markers that directly follow the record. The value's key
- * is the partition's name. The epoch shows after a restart whether an unclean leader election has
- * replaced records that the projection had processed (KIP-320).
+ * <p>The stored value is the offset and leader epoch of the last record, for example {@code 41@3},
+ * and the topic's ID. The offset also covers the transaction markers that directly follow the
+ * record. The value's key is the partition's name. The epoch shows after a restart whether an
+ * unclean leader election has replaced records that the projection had processed (KIP-320).
  *
  * <p>A projection without a stored offset starts at the earliest record. {@code offset-reset} has
  * no effect: a read model with a gap, or with records counted twice, would not be noticed later.
@@ -80,7 +80,8 @@ public final class TidemarkSourceProvider<K, V>
   }
 
   private static MergeableOffset<String> offset(TopicPartition partition, StoredPosition position) {
-    return new MergeableOffset<>(new scala.collection.immutable.Map.Map1<>(partition.toString(), position.toString()));
+    return new MergeableOffset<>(
+        new scala.collection.immutable.Map.Map1<>(partition.toString(), position.toString()));
   }
 
   @Override

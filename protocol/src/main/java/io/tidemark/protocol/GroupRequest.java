@@ -19,6 +19,7 @@ import java.util.Objects;
       value = GroupRequest.CommitInTransaction.class,
       name = "commit-in-transaction"),
   @JsonSubTypes.Type(value = GroupRequest.WriteMarker.class, name = "write-marker"),
+  @JsonSubTypes.Type(value = GroupRequest.DescribeProducers.class, name = "describe-producers"),
   @JsonSubTypes.Type(value = GroupRequest.Leave.class, name = "leave"),
   @JsonSubTypes.Type(value = GroupRequest.JoinGroup.class, name = "join-group"),
   @JsonSubTypes.Type(value = GroupRequest.SyncGroup.class, name = "sync-group"),
@@ -106,6 +107,19 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     @Override
     public String groupId() {
       return commit.groupId();
+    }
+  }
+
+  /** Requests the transactions that have offsets in one partition of the internal topic. */
+  record DescribeProducers(int partition) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return TopicName.GROUPS;
+    }
+
+    @Override
+    public Access access() {
+      return Access.topic(Operation.READ, TopicName.GROUPS);
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.Map;
   @JsonSubTypes.Type(value = GroupResponse.Assigned.class, name = "assigned"),
   @JsonSubTypes.Type(value = GroupResponse.GroupsListed.class, name = "groups-listed"),
   @JsonSubTypes.Type(value = GroupResponse.Done.class, name = "done"),
+  @JsonSubTypes.Type(value = GroupResponse.ProducersDescribed.class, name = "producers-described"),
   @JsonSubTypes.Type(value = GroupResponse.Joined.class, name = "joined"),
   @JsonSubTypes.Type(value = GroupResponse.Synced.class, name = "synced"),
   @JsonSubTypes.Type(value = GroupResponse.GroupDescribed.class, name = "group-described"),
@@ -50,6 +51,10 @@ public sealed interface GroupResponse extends Response {
   record AssignedPartition(PartitionId partition, String topic, long offset, int leaderEpoch) {}
 
   record Done(ErrorCode error) implements GroupResponse {}
+
+  record ProducersDescribed(
+      ErrorCode error, List<DescribeProducersResponse.ActiveProducer> producers)
+      implements GroupResponse {}
 
   /**
    * @param offsets the offsets of all partitions for which the group has committed one

@@ -29,8 +29,13 @@ public sealed interface TransactionResponse extends ReplicaResponse {
     }
   }
 
-  /** The request succeeded. The producer uses this ID and epoch from now on. */
-  record Accepted(ErrorCode error, long producerId, short producerEpoch, int coordinatorEpoch)
+  /**
+   * The request succeeded. The producer uses this ID and epoch from now on.
+   *
+   * @param transaction the number of the id's latest transaction, from 1
+   */
+  record Accepted(
+      ErrorCode error, long producerId, short producerEpoch, int coordinatorEpoch, long transaction)
       implements TransactionResponse {}
 
   record Described(ErrorCode error, List<Description> transactions)

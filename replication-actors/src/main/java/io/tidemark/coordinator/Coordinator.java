@@ -72,6 +72,11 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
       afterCommit(() -> effects.add(new CoordinatorEffect.Ask<>(id, request)));
     }
 
+    @Override
+    public void warn(String message) {
+      effects.add(new CoordinatorEffect.Warn<>(message));
+    }
+
     void afterCommit(Runnable action) {
       deferred.add(new Deferred(enqueued, action));
     }

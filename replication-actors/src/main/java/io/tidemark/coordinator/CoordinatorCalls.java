@@ -21,16 +21,25 @@ import java.util.function.Function;
 /**
  * The requests that a broker's coordinators send. It finds their receivers, and gives each request
  * exactly one answer, never before the call has returned.
+ *
+ * <p>A request without an answer is repeated with the same ID, so the answer to any attempt counts.
+ * Each attempt may wait for a write of its own: with a slow disk, the latest is always unanswered.
  */
 final class CoordinatorCalls {
-  private static final long TIMEOUT_NANOS = 1_000_000_000;
+  private static final long REPEAT_NANOS = 1_000_000_000;
+  private static final long TIMEOUT_NANOS = 25_000_000_000L;
+  private static final long NEVER = Long.MAX_VALUE;
 
   /**
    * @param leader the state of the receiver's partition; null for a call that does not go to a
    *     leader
    */
   private record Call(
-      Request<?> request, Consumer<Response> answer, PartitionState leader, long deadline) {}
+      Request<?> request,
+      Consumer<Response> answer,
+      PartitionState leader,
+      long repeatAt,
+      long deadline) {}
 
   final int self;
   MetadataImage image = MetadataImage.EMPTY;
@@ -48,31 +57,39 @@ final class CoordinatorCalls {
     this.nextRequestId = firstRequestId;
   }
 
-  /** Asks the replica that stores a coordinator's log. */
+  /** Asks the replica that stores a coordinator's log. No message to it is lost. */
   <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
-    effects.add(
-        new CoordinatorRuntimeEffect.Send(
-            remember(request, answer, null, Long.MAX_VALUE), self, request));
+    long id = nextRequestId++;
+    calls.put(id, new Call(request, ofAny(answer), null, NEVER, NEVER));
+    effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
-  /** Asks the controller, a partition's leader or another coordinator. */
+  /**
+   * Asks the controller, a partition's leader or another coordinator. It must be safe to repeat.
+   */
   <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
-    if (request instanceof ControllerRequest control) {
-      effects.add(
-          new CoordinatorRuntimeEffect.AskController(
-              remember(request, answer, null, now + TIMEOUT_NANOS), control));
+    long id = nextRequestId++;
+    if (request instanceof ControllerRequest) {
+      send(id, new Call(request, ofAny(answer), null, now + REPEAT_NANOS, now + TIMEOUT_NANOS));
       return;
     }
     ReplicaRequest<?> addressed =
         request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
     PartitionState state = addressed == null ? null : image.partition(addressed.partition());
     if (state == null || state.leader() == PartitionState.NO_LEADER) {
-      remember(request, answer, null, now);
+      calls.put(id, new Call(request, ofAny(answer), null, NEVER, now));
     } else {
-      effects.add(
-          new CoordinatorRuntimeEffect.Send(
-              remember(addressed, answer, state, now + TIMEOUT_NANOS), state.leader(), addressed));
+      send(id, new Call(addressed, ofAny(answer), state, now + REPEAT_NANOS, now + TIMEOUT_NANOS));
     }
+  }
+
+  private void send(long id, Call call) {
+    calls.put(id, call);
+    effects.add(
+        call.request() instanceof ControllerRequest control
+            ? new CoordinatorRuntimeEffect.AskController(id, control)
+            : new CoordinatorRuntimeEffect.Send(
+                id, call.leader().leader(), (ReplicaRequest<?>) call.request()));
   }
 
   /** Null while the coordinators' topic does not exist. */
@@ -88,13 +105,8 @@ final class CoordinatorCalls {
   }
 
   @SuppressWarnings("unchecked")
-  private long remember(
-      Request<?> request,
-      Consumer<? extends Response> answer,
-      PartitionState leader,
-      long deadline) {
-    calls.put(nextRequestId, new Call(request, (Consumer<Response>) answer, leader, deadline));
-    return nextRequestId++;
+  private static Consumer<Response> ofAny(Consumer<? extends Response> answer) {
+    return (Consumer<Response>) answer;
   }
 
   void answered(long requestId, Response response) {
@@ -104,28 +116,55 @@ final class CoordinatorCalls {
     }
   }
 
-  /** Ends the calls whose time is up, or whose receiver no longer leads. */
+  /** Ends the calls whose time is up or whose receiver no longer leads, and repeats late ones. */
   void failLostCalls() {
     for (long id : List.copyOf(calls.keySet())) {
       Call call = calls.get(id);
-      boolean lost = now >= call.deadline();
-      if (call.leader() != null) {
-        PartitionId partition = ((ReplicaRequest<?>) call.request()).partition();
-        PartitionState state = image.partition(partition);
-        lost |= state == null || state.leaderEpoch() != call.leader().leaderEpoch();
-        if (lost) {
-          effects.add(
-              new CoordinatorRuntimeEffect.ForgetReplica(call.leader().leader(), partition));
-        }
+      boolean lost = now >= call.deadline() || hasMoved(call);
+      if (call.leader() != null && (lost || now >= call.repeatAt())) {
+        effects.add(
+            new CoordinatorRuntimeEffect.ForgetReplica(call.leader().leader(), partitionOf(call)));
       }
       if (lost) {
-        answered(
+        fail(id);
+      } else if (now >= call.repeatAt()) {
+        send(
             id,
-            call.request()
-                .refused(
-                    ErrorCode.REQUEST_TIMED_OUT, "the coordinator or the leader does not answer"));
+            new Call(
+                call.request(), call.answer(), call.leader(), now + REPEAT_NANOS, call.deadline()));
       }
     }
+  }
+
+  private boolean hasMoved(Call call) {
+    if (call.leader() == null) {
+      return false;
+    }
+    PartitionState state = image.partition(partitionOf(call));
+    return state == null || state.leaderEpoch() != call.leader().leaderEpoch();
+  }
+
+  private static PartitionId partitionOf(Call call) {
+    return ((ReplicaRequest<?>) call.request()).partition();
+  }
+
+  private void fail(long id) {
+    answered(
+        id,
+        calls
+            .get(id)
+            .request()
+            .refused(ErrorCode.REQUEST_TIMED_OUT, "the coordinator or the leader does not answer"));
+  }
+
+  void failAll() {
+    List.copyOf(calls.keySet()).forEach(this::fail);
+  }
+
+  /** The largest batch that a coordinator's log takes. */
+  int maxBatchBytes(PartitionId log) {
+    return Math.min(
+        image.topicsById().get(log.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
   }
 
   void report(boolean warning, String format, Object... values) {

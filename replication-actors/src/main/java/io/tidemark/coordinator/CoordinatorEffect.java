@@ -7,9 +7,8 @@ import java.util.List;
 public sealed interface CoordinatorEffect<A, R> {
 
   /**
-   * Writes these records as one batch with acks=all. Report the result with {@code appended} or
-   * {@code appendRefused}, or with {@code stop} when it is unknown. At most one append is
-   * outstanding.
+   * Writes these records in order with acks=all. Report the result with {@code appended} or {@code
+   * appendRefused}, or with {@code stop} when it is unknown. At most one append is outstanding.
    */
   record Append<A, R>(List<R> records) implements CoordinatorEffect<A, R> {}
 
@@ -23,4 +22,6 @@ public sealed interface CoordinatorEffect<A, R> {
 
   /** Deletes the records before this offset, which are all committed and no longer needed. */
   record DeleteBefore<A, R>(long offset) implements CoordinatorEffect<A, R> {}
+
+  record Warn<A, R>(String message) implements CoordinatorEffect<A, R> {}
 }

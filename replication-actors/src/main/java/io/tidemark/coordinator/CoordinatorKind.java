@@ -40,7 +40,10 @@ public interface CoordinatorKind<Q, A, R extends CoordinatorRecord> {
   /** The partition whose leader handles the request. */
   int partitionOf(Q request, int partitions);
 
-  Coordinator<Q, A, R> create(PartitionId partition, int leaderEpoch);
+  /**
+   * @param maxBatchBytes the largest batch that the log takes. Each record must fit into one
+   */
+  Coordinator<Q, A, R> create(PartitionId partition, int leaderEpoch, int maxBatchBytes);
 
   A refused(ErrorCode error, String reason);
 

@@ -24,4 +24,7 @@ public interface CoordinatorLog<R> {
    * @param <T> type of the response
    */
   <T extends Response> void ask(Request<T> request, Consumer<T> answer);
+
+  /** Logs a warning for the operator. */
+  void warn(String message);
 }

@@ -20,7 +20,9 @@ import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,10 @@ import java.util.function.Consumer;
 final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   private static final int FETCH_BYTES = 1 << 20;
+
+  /** At least what a batch adds to a record's value. */
+  private static final int RECORD_OVERHEAD_BYTES = 32;
+
   private static final long RETRY_NANOS = 100_000_000;
   private static final long UNREADABLE_RETRY_NANOS = 5_000_000_000L;
 
@@ -53,7 +59,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       PartitionId id, int epoch, CoordinatorKind<Q, A, R> kind, CoordinatorCalls calls) {
     this.id = id;
     this.calls = calls;
-    this.core = kind.create(id, epoch);
+    this.core = kind.create(id, epoch, calls.maxBatchBytes(id));
     this.kind = kind;
   }
 
@@ -96,13 +102,28 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     perform(core.timePassed(calls.now, calls.wallClockMs));
   }
 
-  private void produced(ProduceResponse response) {
+  private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
     if (response.error() == ErrorCode.NONE) {
-      perform(core.appended(response.baseOffset()));
-    } else if (response.error() == ErrorCode.NOT_ENOUGH_REPLICAS || core.isStarting()) {
+      long first = firstOffset < 0 ? response.baseOffset() : firstOffset;
+      if (rest.isEmpty()) {
+        perform(core.appended(first));
+      } else {
+        append(rest, first);
+      }
+    } else if ((response.error() == ErrorCode.NOT_ENOUGH_REPLICAS && firstOffset < 0)
+        || core.isStarting()) {
       // Either nothing was written, or a second write does no harm.
       core.appendRefused(calls.now);
     } else {
+      if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
+        calls.report(
+            true,
+            "Coordinator for %s-%d cannot write a record of more than %d bytes, and restarts; on all nodes, set"
+                + " akka.remote.artery.advanced.maximum-frame-size and maximum-large-frame-size to 2 MiB",
+            kind.topic(),
+            id.partition(),
+            calls.maxBatchBytes(id));
+      }
       stop();
     }
   }
@@ -186,7 +207,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
   private void perform(List<CoordinatorEffect<A, R>> effects) {
     for (CoordinatorEffect<A, R> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<A, R> append) {
-        append(append.records());
+        append(new ArrayDeque<>(append.records().stream().map(kind::encode).toList()), -1);
       } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
         read(read.offset());
       } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
@@ -195,18 +216,28 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
         ask(new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
       } else if (effect instanceof CoordinatorEffect.Ask<A, R> ask) {
         calls.ask(ask.request(), response -> perform(core.answered(ask.requestId(), response)));
+      } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
+        calls.report(true, "%s", warn.message());
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
     }
   }
 
-  private void append(List<R> records) {
+  /**
+   * Writes the records in as many batches as the transport needs, one after the other.
+   *
+   * @param firstOffset of the first of these batches; −1 before it is written
+   */
+  private void append(Deque<byte[]> records, long firstOffset) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
-    for (R record : records) {
-      batch.append(calls.wallClockMs, null, ByteBuffer.wrap(kind.encode(record)), List.of());
-    }
-    ask(new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)), this::produced);
+    int room = calls.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
+    do {
+      batch.append(calls.wallClockMs, null, ByteBuffer.wrap(records.remove()), List.of());
+    } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= room);
+    ask(
+        new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)),
+        response -> produced(response, records, firstOffset));
   }
 
   private void read(long offset) {

@@ -90,8 +90,9 @@ public final class CoordinatorRuntime {
     return calls.isIdle() && sets.stream().allMatch(CoordinatorSet::isIdle);
   }
 
-  /** Refuses the requests that wait for this broker's coordinators. */
+  /** Refuses the requests that wait for this broker's coordinators, or for others through it. */
   public void stop() {
     sets.forEach(CoordinatorSet::stop);
+    calls.failAll();
   }
 }

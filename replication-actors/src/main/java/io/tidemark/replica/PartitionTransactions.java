@@ -30,6 +30,12 @@ import java.util.function.Predicate;
 final class PartitionTransactions {
   private static final int MAX_WAITING = 10_000;
 
+  /**
+   * The broker repeats a question, and answers it within this time. A shorter limit would drop each
+   * answer of a coordinator with a slow disk.
+   */
+  private static final long ANSWER_NANOS = 30_000 * ReplicaSettings.NANOS_PER_MS;
+
   /** Longer than any transaction may take. */
   private static final long HANGING_NANOS = 20 * 60_000 * ReplicaSettings.NANOS_PER_MS;
 
@@ -153,7 +159,7 @@ final class PartitionTransactions {
     step.add(
         new ReplicaEffect.Verify(
             nextRequestId, TransactionRequest.AddPartitions.before(producer, request.partition())));
-    long deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    long deadline = step.now() + ANSWER_NANOS;
     return new Verification(
         nextRequestId++,
         producer,
@@ -187,6 +193,10 @@ final class PartitionTransactions {
           ErrorCode.TRANSACTION_COORDINATOR_FENCED,
           "a coordinator of epoch %d has written a marker".formatted(last.coordinatorEpoch()),
           step);
+    } else if (marker.producerEpoch() == last.producerEpoch()
+        && marker.isBefore(last.transaction() + 1)) {
+      // A repetition. A transaction that is open in this epoch is a later one.
+      produces.waitFor(ask.token(), Acks.ALL, last.offset(), last.offset() + 1, step);
     } else if (request.mayEnd(produces.producers().epochOf(marker.producerId()))) {
       produces.appendMarker(ask.token(), marker.batch(ask.wallClockMs()), step);
     } else if (marker.producerEpoch() == last.producerEpoch()

@@ -13,6 +13,7 @@ import io.tidemark.coordinator.CounterKind.Add;
 import io.tidemark.coordinator.CounterKind.Sum;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
@@ -26,6 +27,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The runtime with a third kind beside those of a broker. */
@@ -178,6 +180,35 @@ class CoordinatorRuntimeTest {
     runtime.timePassed();
 
     assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
+  }
+
+  @Test
+  void a_request_is_repeated_until_its_time_is_up() {
+    elect(OTHER, 1);
+    ask(new CounterKind.Ping());
+    CoordinatorRuntimeEffect first = effects.poll();
+
+    assertTrue(runtime.at(24_000_000_000L, 0).timePassed().contains(first));
+    assertEquals(List.of(), errors());
+    runtime.at(25_000_000_000L, 0).timePassed();
+    assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
+  }
+
+  @Test
+  void records_that_do_not_fit_into_one_batch_are_written_in_several() {
+    Map<String, String> small = Map.of(TopicConfig.MAX_MESSAGE_BYTES, "200");
+    image =
+        image.apply(
+            image.nextOffset(), new MetadataRecord.TopicConfigured(PARTITION.topicId(), small));
+    lead(1);
+
+    IntStream.range(0, 50).forEach(i -> ask(new Add(1)));
+    runReplica();
+    lead(2);
+    add(1);
+
+    assertEquals(new Sum(ErrorCode.NONE, 51), answers.get(50));
+    assertTrue(replica.largestBatch() <= 200, replica.largestBatch() + " bytes");
   }
 
   @Test

@@ -128,7 +128,8 @@ final class CounterKind
   }
 
   @Override
-  public Coordinator<Add, Sum, Stored> create(PartitionId partition, int leaderEpoch) {
+  public Coordinator<Add, Sum, Stored> create(
+      PartitionId partition, int leaderEpoch, int maxBatchBytes) {
     return new Coordinator<>(
         leaderEpoch, CoordinatorSettings.DEFAULT, log -> new Counter(leaderEpoch, log));
   }

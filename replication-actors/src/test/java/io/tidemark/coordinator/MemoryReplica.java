@@ -43,6 +43,10 @@ public final class MemoryReplica {
     return fetches;
   }
 
+  public synchronized int largestBatch() {
+    return batches.stream().mapToInt(ByteBuffer::remaining).max().orElse(0);
+  }
+
   public synchronized int refused() {
     return refused;
   }

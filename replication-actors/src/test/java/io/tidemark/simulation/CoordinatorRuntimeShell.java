@@ -12,6 +12,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
+import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.List;
 import java.util.function.Consumer;
@@ -83,6 +84,14 @@ final class CoordinatorRuntimeShell {
     if (send.broker() != node.id) {
       sim.askReplica(
           node.id, send.broker(), request, response -> answered(send.requestId(), response));
+      if (request instanceof WriteMarkerRequest marker && marker.legacy()) {
+        // A late copy is rare by chance, and only its number tells it from the next marker.
+        sim.network.echo(
+            node.id,
+            send.broker(),
+            request,
+            () -> sim.askReplica(node.id, send.broker(), request, late -> {}));
+      }
       return;
     }
     Runnable delivery =

@@ -14,11 +14,13 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Response;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.protocol.TransactionRequest;
@@ -29,11 +31,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * One process of an application that consumes, transforms and produces. Its input is endless, and
  * its output names the input's partition and offset. It crashes, stalls, and is replaced while it
  * still runs.
+ *
+ * <p>Some behave as Kafka's clients before 4.0: they add their partitions themselves, and keep
+ * their epoch. A late request of such a client can end its next transaction, as in Kafka. So it
+ * begins one only when all of its requests are answered; otherwise it restarts.
  */
 final class Copier implements SimProducer.Shell {
   static final String GROUP = "copiers";
@@ -53,6 +62,7 @@ final class Copier implements SimProducer.Shell {
   private final Simulation sim;
   private final SeededRandom chance;
   private final String id;
+  private final boolean legacy;
   private final GroupMember member;
   private final TransactionCore core;
   private final SimProducer records;
@@ -63,6 +73,8 @@ final class Copier implements SimProducer.Shell {
   private final Map<PartitionId, CommittedOffset> emitted = new LinkedHashMap<>();
   private CommitOffsets membership;
   private TransactionWatch.Attempt attempt;
+  private boolean hasWritten;
+  private int unanswered;
   private boolean busy;
   private int unacknowledged;
   private boolean failed;
@@ -75,6 +87,7 @@ final class Copier implements SimProducer.Shell {
     this.sim = clients.sim();
     this.chance = clients.chance();
     this.id = id;
+    this.legacy = chance.happens(0.4);
     UUID instance = chance.uuid();
     this.member =
         GroupMember.transactional(
@@ -89,7 +102,7 @@ final class Copier implements SimProducer.Shell {
     this.core =
         new TransactionCore(
             new TransactionRequest.InitProducer(
-                new TransactionalProducer(id, -1, (short) -1, false),
+                new TransactionalProducer(id, -1, (short) -1, legacy),
                 TIMEOUT_MS,
                 instance,
                 "a copier"),
@@ -155,9 +168,70 @@ final class Copier implements SimProducer.Shell {
     }
   }
 
+  private void addPartitions(TransactionalProducer producer, long deadline) {
+    UUID topic = clients.topicId(TransactionWatch.TOPIC);
+    var all =
+        List.of(
+            new PartitionId(topic, 0),
+            new PartitionId(topic, 1),
+            sim.transactions.first(TopicName.GROUPS));
+    var request =
+        new CoordinatorRequest(
+            sim.transactions.first(TopicName.TRANSACTIONS),
+            new TransactionRequest.AddPartitions(producer, all, false));
+    int coordinator = Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS));
+    CompletableFuture<ErrorCode> result = new CompletableFuture<>();
+    clients.after(TIMEOUT.toNanos(), "copier gives up", () -> result.complete(null));
+    askReplica(coordinator, request, it -> result.complete(it.error()));
+    result.thenAccept(
+        error ->
+            clients.after(
+                MS, "partitions added", () -> run(() -> added(producer, error, deadline))));
+  }
+
+  /**
+   * @param error null without an answer
+   */
+  private void added(TransactionalProducer producer, ErrorCode error, long deadline) {
+    if (error == ErrorCode.NONE) {
+      write(producer);
+    } else if (error != null && error.isRetriable() && sim.now < deadline) {
+      clients.after(20 * MS, "copier retries", () -> run(() -> addPartitions(producer, deadline)));
+    } else {
+      die();
+    }
+  }
+
+  private void askReplica(int broker, ReplicaRequest<?> request, Consumer<Response> answer) {
+    ask(counted -> sim.askReplica(0, broker, request, counted::accept), answer);
+  }
+
+  private void ask(Consumer<Consumer<Response>> sending, Consumer<Response> answer) {
+    if (!legacy) {
+      sending.accept(answer);
+      return;
+    }
+    unanswered++;
+    AtomicBoolean first = new AtomicBoolean(true);
+    sim.network.withoutDuplicates(
+        () ->
+            sending.accept(
+                response -> {
+                  if (first.getAndSet(false)) {
+                    unanswered--;
+                    answer.accept(response);
+                  }
+                }));
+  }
+
   /** Without input, it writes a transaction without offsets. */
   private void write(TransactionalProducer producer) {
-    records.begin(producer);
+    if (legacy && hasWritten) {
+      sim.coverage.count("transaction-in-the-same-epoch");
+    } else {
+      records.begin(producer);
+    }
+    hasWritten = true;
     failed = false;
     unacknowledged = 1 + chance.below(3);
     attempt = sim.transactions.begun(unacknowledged);
@@ -204,9 +278,13 @@ final class Copier implements SimProducer.Shell {
                         perform(
                             core.described(ask.topic(), it.topicId(), it.partitions(), sim.now))));
       } else if (effect instanceof TransactionEffect.AskCoordinator ask) {
-        sim.askReplica(0, ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
+        askReplica(ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
       } else if (effect instanceof TransactionEffect.AskGroup ask) {
-        sim.askGroup(ask.broker(), ask.request(), it -> answered(ask.requestId(), it));
+        ask(
+            counted -> sim.askGroup(ask.broker(), ask.request(), counted::accept),
+            it -> answered(ask.requestId(), it));
+      } else if (effect instanceof TransactionEffect.Begun begun && legacy) {
+        addPartitions(begun.producer(), sim.now + TIMEOUT.toNanos());
       } else if (effect instanceof TransactionEffect.Begun begun) {
         write(begun.producer());
       } else if (!(effect instanceof TransactionEffect.ForgetReplica)) {
@@ -235,7 +313,8 @@ final class Copier implements SimProducer.Shell {
       follow(member.committedByTransaction(List.copyOf(emitted.values()), sim.now));
       emitted.clear();
     }
-    if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED) {
+    boolean mayBeLate = legacy && (failed || unanswered > 0 || !core.isIdle());
+    if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED || mayBeLate) {
       sim.askGroup(
           Math.max(1, sim.transactions.leaderOf(TopicName.GROUPS)),
           new GroupRequest.Leave(GROUP, member.membership().memberId()),
@@ -278,8 +357,7 @@ final class Copier implements SimProducer.Shell {
 
   @Override
   public void send(long requestId, int broker, ProduceRequest request) {
-    sim.askReplica(
-        0,
+    askReplica(
         broker,
         ProducerClient.received(request),
         it -> run(() -> records.answered(requestId, (ProduceResponse) it, sim.now)));

@@ -34,6 +34,7 @@ enum Mutant {
   LATEST_OFFSET_UNCONFIRMED(LeaderMutants.AnswerUnconfirmed::new),
   LOG_START_KEPT_AFTER_UNCLEAN_ELECTION(UncleanElectionMutants.KeepLogStart::new),
   OLD_COORDINATOR_ACCEPTED(TransactionMutants.OldCoordinatorAccepted::new, Profile.SCRIPTED),
+  MARKER_NUMBER_IGNORED(TransactionMutants.MarkerNumberIgnored::new, Profile.TRANSACTIONS),
   STABLE_AT_APPEND(TransactionMutants.StableAtAppend::new, Profile.TRANSACTIONS),
   MARKER_CONFIRMED_AT_APPEND(TransactionMutants.MarkerConfirmedAtAppend::new, Profile.TRANSACTIONS),
   NO_EPOCH_BUMP(TransactionMutants.NoEpochBump::new, Profile.TRANSACTIONS),

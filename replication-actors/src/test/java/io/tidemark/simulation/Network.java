@@ -22,6 +22,7 @@ final class Network {
   private double drop;
   private double duplicate;
   private double late;
+  private boolean once;
   private long stormUntil;
   private double stormDrop;
   private double stormDuplicate;
@@ -61,6 +62,13 @@ final class Network {
     stormDrop = dropped;
     stormDuplicate = duplicated;
     stormDelay = delay;
+  }
+
+  /** The messages that this sends arrive at most once, as on a connection of a Kafka client. */
+  void withoutDuplicates(Runnable sending) {
+    once = true;
+    sending.run();
+    once = false;
   }
 
   /** Such messages wait until {@link #release}. */
@@ -110,7 +118,7 @@ final class Network {
       return;
     }
     transmit(from, to, what, delivery, storm);
-    if (chance.happens(storm ? stormDuplicate + duplicate : duplicate)) {
+    if (!once && chance.happens(storm ? stormDuplicate + duplicate : duplicate)) {
       sim.coverage.count("message-duplicated");
       transmit(from, to, what, delivery, storm);
     }

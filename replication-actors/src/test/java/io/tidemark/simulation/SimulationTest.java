@@ -190,6 +190,7 @@ class SimulationTest {
           Map.entry(Mutant.LEAD_AGAIN_AFTER_LOG_FAILURE, 122L),
           Map.entry(Mutant.LOG_FAILURE_ENDS_HEARTBEATS, 24L),
           Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 106L),
+          Map.entry(Mutant.MARKER_NUMBER_IGNORED, 48L),
           Map.entry(Mutant.OLDER_TRANSACTION_JOINED, 61L),
           Map.entry(Mutant.LEASE_FROM_ANSWER, 20L));
 

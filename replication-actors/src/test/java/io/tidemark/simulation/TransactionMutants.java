@@ -58,7 +58,8 @@ final class TransactionMutants {
             request.marker().producerId(),
             request.marker().producerEpoch(),
             commit,
-            coordinatorEpoch),
+            coordinatorEpoch,
+            request.marker().transaction()),
         request.legacy());
   }
 
@@ -73,6 +74,22 @@ final class TransactionMutants {
       return request instanceof WriteMarkerRequest it
           ? with(it, it.marker().commit(), Integer.MAX_VALUE)
           : request;
+    }
+  }
+
+  /** As in Kafka, a late marker ends whichever transaction is open in its epoch. */
+  static final class MarkerNumberIgnored extends OtherRequests {
+    @Override
+    ReplicaRequest<?> instead(ReplicaShell replica, ReplicaRequest<?> request) {
+      if (!(request instanceof WriteMarkerRequest it)) {
+        return request;
+      }
+      TransactionMarker m = it.marker();
+      return new WriteMarkerRequest(
+          it.partition(),
+          new TransactionMarker(
+              m.producerId(), m.producerEpoch(), m.commit(), m.coordinatorEpoch()),
+          it.legacy());
     }
   }
 
@@ -202,7 +219,8 @@ final class TransactionMutants {
     @Override
     void effect(ReplicaShell replica, ReplicaEffect effect) {
       if (effect instanceof ReplicaEffect.Verify verify) {
-        replica.verified(verify, new TransactionResponse.Accepted(ErrorCode.NONE, 0, (short) 0, 0));
+        replica.verified(
+            verify, new TransactionResponse.Accepted(ErrorCode.NONE, 0, (short) 0, 0, 0));
       }
       replica.perform(effect);
     }

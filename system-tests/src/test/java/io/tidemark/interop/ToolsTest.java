@@ -1,8 +1,5 @@
 package io.tidemark.interop;
 
-import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.MethodOrderer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,8 +17,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs the commands of {@code tools.txt} against Kafka and Tidemark, and compares their output. */
 @Tag("long")
@@ -62,34 +62,47 @@ class ToolsTest {
   void mirror_maker_moves_a_topic_and_a_group_as_the_documentation_says() throws Exception {
     String from = " --bootstrap-server " + kafka.bootstrap();
     String to = " --bootstrap-server " + tidemark.bootstrap();
-    KafkaTools.run("kafka-topics --create --topic payments --config flush.ms=1000 --config retention.ms=9999999999999" + from);
+    KafkaTools.run(
+        "kafka-topics --create --topic payments --config flush.ms=1000 --config retention.ms=9999999999999"
+            + from);
     Kcat.write(kafka, "payments", Numbers.from(1, 100), "-X enable.idempotence=true");
-    KafkaTools.run("kafka-delete-records --offset-json-file %s" + from, Program.file("{\"version\":1,\"partitions\":[{\"topic\":\"payments\",\"partition\":0,\"offset\":10}]}"));
+    KafkaTools.run(
+        "kafka-delete-records --offset-json-file %s" + from,
+        Program.file(
+            "{\"version\":1,\"partitions\":[{\"topic\":\"payments\",\"partition\":0,\"offset\":10}]}"));
     assertEquals(Numbers.from(11, 100), consume(90, from));
 
-    try (Program mirror = KafkaTools.start("org.apache.kafka.connect.mirror.MirrorMaker %s", documentedSettings())) {
+    try (Program mirror =
+        KafkaTools.start("org.apache.kafka.connect.mirror.MirrorMaker %s", documentedSettings())) {
       Polling.until(
           "the translated offset",
-          () -> mirror.lines() + KafkaTools.run("kafka-consumer-groups --describe --group ledger" + to),
+          () ->
+              mirror.lines()
+                  + KafkaTools.run("kafka-consumer-groups --describe --group ledger" + to),
           Pattern.compile("payments +0 +90 +90 +0 ").asPredicate());
     }
 
     String topic = KafkaTools.run("kafka-topics --describe --topic payments" + to);
-    assertTrue(topic.contains("flush.ms=1000") && topic.contains("retention.ms=9999999999999"), topic);
+    assertTrue(
+        topic.contains("flush.ms=1000") && topic.contains("retention.ms=9999999999999"), topic);
     Kcat.write(tidemark, "payments", Numbers.from(101, 105), "-X enable.idempotence=true");
     assertEquals(Numbers.from(11, 105), Kcat.read(tidemark, "payments", ""));
     assertEquals(Numbers.from(101, 105), consume(5, to));
   }
 
   private static List<String> consume(int count, String address) throws Exception {
-    String command = "kafka-console-consumer --topic payments --group ledger --from-beginning --max-messages %d";
+    String command =
+        "kafka-console-consumer --topic payments --group ledger --from-beginning --max-messages %d";
     return KafkaTools.start(command + address, count).result();
   }
 
   private static Path documentedSettings() throws IOException {
     String page = Files.readString(Path.of("../docs/coming-from-kafka.md"));
     String settings = page.split("```properties\n")[1].split("```")[0];
-    return Program.file(settings.replace("kafka-1:9092", kafka.bootstrap()).replace("node-1:9092", tidemark.bootstrap()));
+    return Program.file(
+        settings
+            .replace("kafka-1:9092", kafka.bootstrap())
+            .replace("node-1:9092", tidemark.bootstrap()));
   }
 
   private static void compare(String line) throws Exception {

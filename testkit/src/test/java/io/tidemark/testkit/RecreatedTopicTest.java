@@ -1,17 +1,11 @@
 package io.tidemark.testkit;
 
-import org.awaitility.Awaitility;
-import io.tidemark.common.IsolationLevel;
-import io.tidemark.client.Transactional;
-import akka.stream.javadsl.Sink;
-import akka.stream.RestartSettings;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import akka.stream.RestartSettings;
+import akka.stream.javadsl.Sink;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
@@ -20,12 +14,18 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.ReadException;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.client.Transactional;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -78,7 +78,9 @@ class RecreatedTopicTest {
   @Test
   void a_transactional_stream_copies_each_record_of_the_new_topic_once() {
     var producing = ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string());
-    var consuming = ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string()).withGroupId("billing");
+    var consuming =
+        ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string())
+            .withGroupId("billing");
     KIT.createTopic("orders", 1);
     KIT.createTopic("invoices", 1);
     Consumer.Control billing =
@@ -86,7 +88,10 @@ class RecreatedTopicTest {
                 RestartSettings.create(Duration.ofMillis(100), Duration.ofSeconds(1), 0.2),
                 () ->
                     Transactional.source(consuming, Subscriptions.topics("orders"))
-                        .map(it -> it.produce(new ProducerRecord<>("invoices", "k", it.record().value())))
+                        .map(
+                            it ->
+                                it.produce(
+                                    new ProducerRecord<>("invoices", "k", it.record().value())))
                         .via(Transactional.flow(producing, "billing-1")))
             .to(Sink.ignore())
             .run(KIT.system());
@@ -101,7 +106,8 @@ class RecreatedTopicTest {
       producer.send(new ProducerRecord<>("orders", order)).toCompletableFuture().join();
       producer.close();
       orders.add(order);
-      // The group has an offset in the new topic only when a feed of that topic has read the record.
+      // The group has an offset in the new topic only when a feed of that topic has read the
+      // record.
       Awaitility.await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> invoices().contains(order) && hasOffset("billing"));
@@ -112,6 +118,12 @@ class RecreatedTopicTest {
   }
 
   private static boolean hasOffset(String group) {
-    return !KIT.client().admin().describeGroup(group).toCompletableFuture().join().partitions().isEmpty();
+    return !KIT.client()
+        .admin()
+        .describeGroup(group)
+        .toCompletableFuture()
+        .join()
+        .partitions()
+        .isEmpty();
   }
 }

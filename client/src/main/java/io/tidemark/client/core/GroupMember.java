@@ -68,6 +68,13 @@ public final class GroupMember {
   private long nextRequest = 1;
   private long heartbeatId;
   private long heartbeatAt;
+
+  /** Of a heartbeat that has expired in this step; 0 for none. */
+  private long repeatedHeartbeatId;
+
+  /** The last one that was sent. */
+  private CommitOffsets commit;
+
   private long commitId;
   private long commitAt;
   private long commitSequence;
@@ -354,6 +361,7 @@ public final class GroupMember {
     }
     sendCommit(now, out);
     sendHeartbeat(now, out);
+    repeatedHeartbeatId = 0;
     sendLeave(now, out);
     return out;
   }
@@ -367,14 +375,23 @@ public final class GroupMember {
         : "broker %d answered: %s".formatted(coordinator, lastRefusal);
   }
 
+  /**
+   * A repetition keeps its ID, so that a slow coordinator's answer to an earlier attempt counts.
+   */
   private void expireUnanswered(long now, List<MemberEffect> out) {
     boolean unanswered = false;
     if (heartbeatId != 0 && now >= heartbeatAt) {
+      repeatedHeartbeatId = heartbeatId;
       heartbeatId = 0;
       unanswered = true;
     }
     if (commitId != 0 && now >= commitAt) {
-      takeBack(out);
+      if (commits.isInFlight(commit.offsets())) {
+        commitAt = now + answerNanos();
+        out.add(new Send(commitId, coordinator, commit));
+      } else {
+        takeBack(out);
+      }
       unanswered = true;
     }
     if (unanswered) {
@@ -427,17 +444,15 @@ public final class GroupMember {
     if (may && coordinator >= 0 && commitId == 0 && commits.hasNext() && now >= commitAt) {
       commitId = nextRequest++;
       commitAt = now + answerNanos();
-      out.add(
-          new Send(
-              commitId,
-              coordinator,
-              new CommitOffsets(
-                  settings.groupId(),
-                  settings.memberId(),
-                  generation,
-                  version,
-                  ++commitSequence,
-                  commits.send())));
+      commit =
+          new CommitOffsets(
+              settings.groupId(),
+              settings.memberId(),
+              generation,
+              version,
+              ++commitSequence,
+              commits.send());
+      out.add(new Send(commitId, coordinator, commit));
     }
   }
 
@@ -445,7 +460,7 @@ public final class GroupMember {
     boolean targetPartitions =
         !settings.isAlone() && goodbyeId == 0 && !(leaving && held.isEmpty());
     if (targetPartitions && coordinator >= 0 && heartbeatId == 0 && now >= heartbeatAt) {
-      heartbeatId = nextRequest++;
+      heartbeatId = repeatedHeartbeatId == 0 ? nextRequest++ : repeatedHeartbeatId;
       heartbeatAt = now + answerNanos();
       out.add(
           new Send(

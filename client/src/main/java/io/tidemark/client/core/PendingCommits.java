@@ -74,6 +74,11 @@ final class PendingCommits {
     return !next.isEmpty();
   }
 
+  /** Returns whether none of the offsets that were sent last has been dropped since. */
+  boolean isInFlight(List<CommittedOffset> sentLast) {
+    return inFlight.size() == sentLast.size();
+  }
+
   boolean isIdle() {
     return next.isEmpty() && inFlight.isEmpty();
   }

@@ -79,6 +79,10 @@ public class ReaderCore {
   private long requestId;
   private boolean outstanding;
   private int askedBroker;
+
+  /** The repetition of a late request keeps its ID, so that the answer of a slow disk counts. */
+  private boolean isLate;
+
   private long sendAt;
   private long lookUpAt;
   private long pendingSince;
@@ -154,6 +158,7 @@ public class ReaderCore {
   private List<ReaderEffect> step(long now) {
     List<ReaderEffect> out = new ArrayList<>();
     outstanding = false;
+    isLate = false;
     sendAt = now;
     pendingSince = now;
     unansweredSince = unansweredSince < 0 ? now : unansweredSince;
@@ -185,7 +190,10 @@ public class ReaderCore {
       lookUp(now, out);
       return;
     }
-    requestId++;
+    if (!isLate || broker != askedBroker) {
+      requestId++;
+    }
+    isLate = false;
     outstanding = true;
     askedBroker = broker;
     sendAt = now + ANSWER_NANOS + MAX_WAIT_MS * 1_000_000L;
@@ -268,6 +276,7 @@ public class ReaderCore {
     if (moved) {
       preferred = -1;
       outstanding = false;
+      isLate = false;
       sendAt = now;
     }
     if (moved || state.partitionEpoch() < newState.partitionEpoch()) {
@@ -418,6 +427,7 @@ public class ReaderCore {
     }
     if (outstanding && now >= sendAt) {
       outstanding = false;
+      isLate = true;
       out.add(new ReaderEffect.ForgetReplica(askedBroker));
       if (askedPreferred()) {
         dropPreferred(now);

@@ -133,7 +133,10 @@ public final class TransactionCore {
       if (response instanceof TransactionResponse.Accepted next) {
         producer =
             new TransactionalProducer(
-                producer.transactionalId(), next.producerId(), next.producerEpoch(), false);
+                producer.transactionalId(),
+                next.producerId(),
+                next.producerEpoch(),
+                producer.legacy());
       }
       requests.poll();
       nextRequest();
@@ -212,7 +215,10 @@ public final class TransactionCore {
     if (leader == null || now < sendAt) {
       return;
     }
-    if (asked != null) {
+    if (asked == null) {
+      requestId++;
+    } else {
+      // The ID stays, so that a slow coordinator's answer to an earlier attempt counts.
       out.add(new ForgetReplica(asked.broker(), asked.partition()));
     }
     asked = leader;
@@ -220,9 +226,9 @@ public final class TransactionCore {
     sendAt = now + settings.requestTimeout().toNanos();
     out.add(
         request instanceof GroupRequest group
-            ? new AskGroup(++requestId, leader.broker(), group)
+            ? new AskGroup(requestId, leader.broker(), group)
             : new AskCoordinator(
-                ++requestId,
+                requestId,
                 leader.broker(),
                 new CoordinatorRequest(leader.partition(), (TransactionRequest) request)));
   }

@@ -358,4 +358,21 @@ class GroupMemberTest {
 
     assertTrue(heartbeat().held().contains(P1), "the group is at 5 of epoch 2, and not at 4 of 3");
   }
+
+  @Test
+  void the_answers_of_a_slow_coordinator_count_although_the_requests_were_repeated() {
+    did(member.coordinatorFound(1, 3, now));
+    long join = sent(Heartbeat.class).requestId();
+    pass(2_500);
+    pass(2_500);
+    did(member.answered(join, assigned(1, 10, P0), now));
+    assertEquals(Set.of(P0), member.reading());
+
+    commit(7, P0, 9);
+    long commit = sent(CommitOffsets.class).requestId();
+    pass(2_500);
+    pass(2_500);
+    did(member.answered(commit, new Done(ErrorCode.NONE), now));
+    assertTrue(effects.contains(new MemberEffect.Committed(7)));
+  }
 }

@@ -345,4 +345,15 @@ class ReaderCoreTest {
         List.of(new ReaderEffect.Refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)),
         reader.timePassed(30_001 * MS));
   }
+
+  @Test
+  void the_answer_of_a_slow_disk_counts_although_the_fetch_was_repeated() {
+    reader.read(5, -1, 100, 0);
+    long first = fetchIn(reader.described(TOPIC, led(1, 3), 1)).requestId();
+    assertEquals(5, offsetIn(reader.timePassed(3_000 * MS)));
+    FetchResponse answer = FetchResponse.of(5, 0, 1, 3);
+
+    assertEquals(
+        List.of(new ReaderEffect.Deliver(answer, 1)), reader.answered(first, answer, 4_000 * MS));
+  }
 }

@@ -4,7 +4,9 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
+import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -52,10 +54,12 @@ public final class Topics {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  /** Null unless clients can connect to that broker. */
-  public static Broker reachable(MetadataImage image, int id) {
-    Broker broker = image.brokers().get(id);
-    return broker == null || broker.fenced() || broker.kafkaAddress().isEmpty() ? null : broker;
+  /** Those of these brokers to which clients can connect, each once. */
+  public static List<Broker> reachable(MetadataImage image, Stream<Integer> ids) {
+    return ids.distinct()
+        .map(image.brokers()::get)
+        .filter(it -> it != null && !it.fenced() && !it.kafkaAddress().isEmpty())
+        .toList();
   }
 
   /** Null for none. */

@@ -54,11 +54,8 @@ public final class MetadataRequests {
     MetadataImage image = broker.image();
     MetadataResponseData response = new MetadataResponseData();
     response.setClusterId(String.valueOf(image.clusterId()));
-    for (Broker each : image.brokers().values()) {
-      if (Topics.reachable(image, each.id()) != null) {
-        response.brokers().add(describe(each));
-      }
-    }
+    Topics.reachable(image, image.brokers().keySet().stream())
+        .forEach(it -> response.brokers().add(describe(it)));
     // Any broker passes on what is meant for the controller.
     response.setControllerId(brokerId);
     if (request.isAllTopics()) {

@@ -72,21 +72,14 @@ public final class ProduceRequests {
 
   /** The addresses of the leaders that the errors name (KIP-951). */
   private void addLeaders(ProduceResponseData response) {
-    for (TopicProduceResponse topic : response.responses()) {
-      for (PartitionProduceResponse partition : topic.partitionResponses()) {
-        int id = partition.currentLeader().leaderId();
-        Broker leader = id < 0 ? null : Topics.reachable(broker.image(), id);
-        if (leader != null && response.nodeEndpoints().find(id) == null) {
-          response
-              .nodeEndpoints()
-              .add(
-                  new ProduceResponseData.NodeEndpoint()
-                      .setNodeId(id)
-                      .setHost(Topics.hostOf(leader))
-                      .setPort(Topics.portOf(leader))
-                      .setRack(Topics.rackOf(leader)));
-        }
-      }
+    var ids =
+        response.responses().stream()
+            .flatMap(topic -> topic.partitionResponses().stream())
+            .map(it -> it.currentLeader().leaderId());
+    for (Broker it : Topics.reachable(broker.image(), ids)) {
+      var address =
+          new ProduceResponseData.NodeEndpoint().setNodeId(it.id()).setRack(Topics.rackOf(it));
+      response.nodeEndpoints().add(address.setHost(Topics.hostOf(it)).setPort(Topics.portOf(it)));
     }
   }
 

@@ -4,10 +4,13 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.kafka.common.Countdown;
+import io.tidemark.kafka.common.GroupCalls;
 import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.DescribeProducersResponse.ActiveProducer;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.protocol.WriteMarkerRequest;
@@ -17,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -60,16 +64,40 @@ public final class HangingTransactions {
           answers.answered();
           continue;
         }
-        broker.ask(
-            caller,
-            new io.tidemark.protocol.DescribeProducersRequest(id),
-            found -> {
-              result.setErrorCode(KafkaErrors.codeOf(found.error()));
-              found.producers().forEach(it -> result.activeProducers().add(stateOf(it)));
+        BiConsumer<ErrorCode, List<ActiveProducer>> described =
+            (error, producers) -> {
+              result.setErrorCode(KafkaErrors.codeOf(error));
+              producers.forEach(it -> result.activeProducers().add(stateOf(it)));
               answers.answered();
-            });
+            };
+        if (topic.name().equals(TopicName.GROUPS)) {
+          describeOffsets(caller, index, described);
+        } else {
+          broker.ask(
+              caller,
+              new io.tidemark.protocol.DescribeProducersRequest(id),
+              found -> described.accept(found.error(), found.producers()));
+        }
       }
     }
+  }
+
+  /** Only the groups' coordinator knows the transactions in its log. */
+  private void describeOffsets(
+      Caller caller, int partition, BiConsumer<ErrorCode, List<ActiveProducer>> described) {
+    new GroupCalls(broker)
+        .ask(
+            caller,
+            new GroupRequest.DescribeProducers(partition),
+            response -> {
+              if (response instanceof GroupResponse.ProducersDescribed found) {
+                described.accept(found.error(), found.producers());
+              } else {
+                ErrorCode error = response.error();
+                described.accept(
+                    error.isRetriable() ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error, List.of());
+              }
+            });
   }
 
   /**

@@ -39,7 +39,7 @@ public final class GroupCoordinator
     this.groups = new Groups(epoch, settings, log::append);
     this.classic = new ClassicGroups(groups, settings);
     this.administration = new GroupAdministration(epoch, groups, log);
-    this.transactions = new TransactionalOffsets(epoch, partition, groups, log);
+    this.transactions = new TransactionalOffsets(epoch, partition, groups, settings, log);
   }
 
   /**
@@ -104,6 +104,8 @@ public final class GroupCoordinator
       transactions.commit(commit, answer);
     } else if (request instanceof GroupRequest.WriteMarker marker) {
       answer.accept(transactions.writeMarker(marker.request()));
+    } else if (request instanceof GroupRequest.DescribeProducers) {
+      answer.accept(transactions.describe());
     } else {
       answer.accept(groups.on(request, now));
     }
@@ -117,6 +119,7 @@ public final class GroupCoordinator
   @Override
   public void timePassed(long now, long wallClockMs) {
     groups.timePassed(now, wallClockMs);
+    transactions.timePassed(now);
   }
 
   @Override

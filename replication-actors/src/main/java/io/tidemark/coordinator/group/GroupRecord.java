@@ -127,15 +127,20 @@ public sealed interface GroupRecord extends CoordinatorRecord {
    * The offsets of one open transaction.
    *
    * @param coordinatorEpoch of the transaction coordinator that has added the groups' partition
+   * @param transaction its number at that coordinator
    */
   record Pending(
-      long producerId, short producerEpoch, int coordinatorEpoch, List<CommittedOffset> offsets) {
+      long producerId,
+      short producerEpoch,
+      int coordinatorEpoch,
+      long transaction,
+      List<CommittedOffset> offsets) {
     int estimatedBytes() {
-      return 80 + bytesOf(offsets);
+      return 104 + bytesOf(offsets);
     }
 
     Pending with(List<CommittedOffset> others) {
-      return new Pending(producerId, producerEpoch, coordinatorEpoch, others);
+      return new Pending(producerId, producerEpoch, coordinatorEpoch, transaction, others);
     }
   }
 

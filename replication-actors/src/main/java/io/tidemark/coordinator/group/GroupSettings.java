@@ -25,7 +25,19 @@ public record GroupSettings(
       new GroupSettings(10_000, 1_000, 256 << 10, CoordinatorSettings.DEFAULT, SEVEN_DAYS_MS);
 
   /** One record contains all committed offsets of a group, and another one all pending ones. */
-  static final int MAX_OFFSET_BYTES = 640 << 10;
+  int maxOffsetBytes() {
+    return log.maxRecordBytes();
+  }
+
+  /** These limits, or lower ones for a transport with small frames. */
+  GroupSettings within(int maxBatchBytes) {
+    return new GroupSettings(
+        maxGroups,
+        maxMembers,
+        Math.min(maxMembershipBytes, maxBatchBytes / 4),
+        log.within(maxBatchBytes),
+        offsetsRetentionMs);
+  }
 
   public GroupSettings withOffsetsRetention(long ms) {
     return new GroupSettings(maxGroups, maxMembers, maxMembershipBytes, log, ms);

@@ -274,14 +274,14 @@ final class Groups {
       return new Failed(
           ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
           "the offsets of group '%s' would take more than %d bytes; use less metadata, or delete old offsets"
-              .formatted(group.id, GroupSettings.MAX_OFFSET_BYTES));
+              .formatted(group.id, settings.maxOffsetBytes()));
     }
     return refusal == null ? keep(group) : refusal;
   }
 
   /** Returns whether the offsets fit, if necessary in place of those of deleted topics. */
   private boolean makeRoom(Group group, List<CommittedOffset> offsets) {
-    if (group.offsetBytesWith(offsets) <= GroupSettings.MAX_OFFSET_BYTES) {
+    if (group.offsetBytesWith(offsets) <= settings.maxOffsetBytes()) {
       return true;
     }
     Set<UUID> existing =
@@ -292,7 +292,7 @@ final class Groups {
       gone.forEach(group.offsets::remove);
       log.accept(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, gone));
     }
-    return group.offsetBytesWith(offsets) <= GroupSettings.MAX_OFFSET_BYTES;
+    return group.offsetBytesWith(offsets) <= settings.maxOffsetBytes();
   }
 
   /** A new, empty group for an unknown ID; see {@link #keep}. */

@@ -45,6 +45,9 @@ public record GroupsKind(GroupSettings settings)
 
   @Override
   public int partitionOf(GroupRequest request, int partitions) {
+    if (request instanceof GroupRequest.DescribeProducers describe) {
+      return describe.partition();
+    }
     return request instanceof GroupRequest.WriteMarker marker
         ? marker.request().partition().partition()
         : GroupRequests.partitionFor(request, partitions);
@@ -52,8 +55,8 @@ public record GroupsKind(GroupSettings settings)
 
   @Override
   public Coordinator<GroupRequest, GroupResponse, GroupRecord> create(
-      PartitionId partition, int leaderEpoch) {
-    return GroupCoordinator.create(partition, leaderEpoch, settings);
+      PartitionId partition, int leaderEpoch, int maxBatchBytes) {
+    return GroupCoordinator.create(partition, leaderEpoch, settings.within(maxBatchBytes));
   }
 
   @Override

@@ -32,6 +32,10 @@ final class PendingOffsets {
     return byProducer.isEmpty();
   }
 
+  List<Pending> all() {
+    return List.copyOf(byProducer.values());
+  }
+
   /** Null when that producer has no offsets here. */
   Pending of(long producerId) {
     return byProducer.get(producerId);
@@ -93,7 +97,6 @@ final class PendingOffsets {
     List<CommittedOffset> committed =
         unwritten.keySet().stream().map(offsets::get).filter(Objects::nonNull).toList();
     unwritten.clear();
-    return new GroupRecord.OffsetsPending(
-        epoch, groupId, List.copyOf(byProducer.values()), committed);
+    return new GroupRecord.OffsetsPending(epoch, groupId, all(), committed);
   }
 }

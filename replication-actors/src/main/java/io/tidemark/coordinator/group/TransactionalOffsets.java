@@ -3,9 +3,11 @@ package io.tidemark.coordinator.group;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.group.GroupRecord.Pending;
+import io.tidemark.protocol.DescribeProducersResponse.ActiveProducer;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.protocol.TransactionRequest;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.TransactionalProducer;
@@ -15,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
@@ -27,9 +30,15 @@ import java.util.function.Consumer;
  */
 final class TransactionalOffsets {
 
+  /** Longer than any transaction may take. */
+  private static final long HANGING_NANOS = 20 * 60_000_000_000L;
+
+  private static final long CHECK_NANOS = 60_000_000_000L;
+
   private final int epoch;
   private final PartitionId partition;
   private final Groups groups;
+  private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
   private final Set<String> withPending = new TreeSet<>();
 
@@ -38,8 +47,19 @@ final class TransactionalOffsets {
 
   private long nextQuestion;
 
+  /** The offsets of one transaction in one group. */
+  private record Held(String groupId, long producerId, short producerEpoch, long transaction) {}
+
+  private Map<Held, Long> reportAt = new HashMap<>();
+  private long checkAt = Long.MIN_VALUE;
+
   TransactionalOffsets(
-      int epoch, PartitionId partition, Groups groups, CoordinatorLog<GroupRecord> log) {
+      int epoch,
+      PartitionId partition,
+      Groups groups,
+      GroupSettings settings,
+      CoordinatorLog<GroupRecord> log) {
+    this.settings = settings;
     this.epoch = epoch;
     this.partition = partition;
     this.groups = groups;
@@ -66,13 +86,13 @@ final class TransactionalOffsets {
                 request.refused(
                     failed.errorOfWrite(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), failed.message()));
           } else {
-            answer.accept(
-                store(request, ((TransactionResponse.Accepted) response).coordinatorEpoch()));
+            answer.accept(store(request, (TransactionResponse.Accepted) response));
           }
         });
   }
 
-  private GroupResponse store(GroupRequest.CommitInTransaction request, int coordinatorEpoch) {
+  private GroupResponse store(
+      GroupRequest.CommitInTransaction request, TransactionResponse.Accepted added) {
     GroupResponse refusal = groups.admitInTransaction(request.commit());
     if (refusal != null) {
       return refusal;
@@ -81,12 +101,16 @@ final class TransactionalOffsets {
     TransactionalProducer producer = request.producer();
     Pending more =
         new Pending(
-            producer.producerId(), producer.epoch(), coordinatorEpoch, request.commit().offsets());
-    if (group.pending.bytesWith(more) > GroupSettings.MAX_OFFSET_BYTES) {
+            producer.producerId(),
+            producer.epoch(),
+            added.coordinatorEpoch(),
+            added.transaction(),
+            request.commit().offsets());
+    if (group.pending.bytesWith(more) > settings.maxOffsetBytes()) {
       return request.refused(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           "the offsets of open transactions would take more than %d bytes in group '%s'; try again"
-              .formatted(GroupSettings.MAX_OFFSET_BYTES, group.id));
+              .formatted(settings.maxOffsetBytes(), group.id));
     }
     group.pending.add(more);
     withPending.add(group.id);
@@ -97,12 +121,8 @@ final class TransactionalOffsets {
   GroupResponse writeMarker(WriteMarkerRequest request) {
     TransactionMarker marker = request.marker();
     questions.values().removeIf(producerId -> producerId == marker.producerId());
-    withPending.removeIf(id -> groups.get(id) == null || groups.get(id).pending.isEmpty());
     List<Group> concerned =
-        withPending.stream()
-            .map(groups::get)
-            .filter(it -> it.pending.of(marker.producerId()) != null)
-            .toList();
+        waiting().stream().filter(it -> it.pending.of(marker.producerId()) != null).toList();
     if (concerned.isEmpty()) {
       // The write fails if another coordinator leads, which may have offsets of this transaction.
       log.append(() -> new GroupRecord.CoordinatorStarted(epoch));
@@ -112,7 +132,7 @@ final class TransactionalOffsets {
       if (marker.coordinatorEpoch() < pending.coordinatorEpoch()) {
         return new GroupResponse.Done(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
       }
-      if (!request.mayEnd(pending.producerEpoch())) {
+      if (!request.mayEnd(pending.producerEpoch()) || marker.isBefore(pending.transaction())) {
         return new GroupResponse.Done(ErrorCode.INVALID_PRODUCER_EPOCH);
       }
     }
@@ -120,5 +140,47 @@ final class TransactionalOffsets {
         group ->
             groups.pendingChanged(group, group.pending.end(marker.producerId(), marker.commit())));
     return new GroupResponse.Done(ErrorCode.NONE);
+  }
+
+  private List<Group> waiting() {
+    withPending.removeIf(id -> groups.get(id) == null || groups.get(id).pending.isEmpty());
+    return withPending.stream().map(groups::get).toList();
+  }
+
+  /**
+   * The open transactions, as a partition's leader describes its own (KIP-664). They have no first
+   * offset here. Tools select a transaction by that offset, so the producer ID stands in for it.
+   */
+  GroupResponse describe() {
+    Map<Long, ActiveProducer> open = new TreeMap<>();
+    for (Group group : waiting()) {
+      for (Pending it : group.pending.all()) {
+        long id = it.producerId();
+        open.put(id, new ActiveProducer(id, it.producerEpoch(), -1, it.coordinatorEpoch(), id));
+      }
+    }
+    return new GroupResponse.ProducersDescribed(ErrorCode.NONE, List.copyOf(open.values()));
+  }
+
+  /** Reports offsets whose marker must have been lost. */
+  void timePassed(long now) {
+    if (now < checkAt) {
+      return;
+    }
+    checkAt = now + CHECK_NANOS;
+    Map<Held, Long> before = reportAt;
+    reportAt = new HashMap<>();
+    for (Group group : waiting()) {
+      for (Pending it : group.pending.all()) {
+        Held held = new Held(group.id, it.producerId(), it.producerEpoch(), it.transaction());
+        long due = before.getOrDefault(held, now + HANGING_NANOS);
+        reportAt.put(held, now < due ? due : now + HANGING_NANOS);
+        if (now >= due) {
+          log.warn(
+              "Offsets of producer %d have waited for their transaction for over 20 minutes, and block group '%.300s'; end it with: kafka-transactions abort --topic %s --partition %d --start-offset %1$d"
+                  .formatted(it.producerId(), group.id, TopicName.GROUPS, partition.partition()));
+        }
+      }
+    }
   }
 }

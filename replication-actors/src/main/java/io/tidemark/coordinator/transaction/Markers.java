@@ -55,7 +55,8 @@ final class Markers {
             decided.marker.producerId(),
             decided.marker.epoch(),
             decided.state().isDecided(true),
-            epoch);
+            epoch,
+            decided.legacy ? decided.number : TransactionMarker.UNNUMBERED);
     decided.partitions.forEach(
         id -> send(decided, new WriteMarkerRequest(id, marker, decided.legacy)));
   }

@@ -48,12 +48,19 @@ public final class TransactionCoordinator
   /** In ms since the epoch, as of the last tick; −1 before the first one. */
   private long wallClockMs = -1;
 
-  private TransactionCoordinator(int epoch, CoordinatorLog<TransactionRecord> log) {
+  private TransactionCoordinator(
+      int epoch, CoordinatorSettings settings, CoordinatorLog<TransactionRecord> log) {
     this.epoch = epoch;
     this.log = log;
     this.store = new TransactionStore(epoch, log);
     this.markers = new Markers(epoch, log, this::complete);
-    this.rules = new TransactionRules(epoch, store, markers, this::takeProducerId);
+    this.rules =
+        new TransactionRules(
+            epoch,
+            store,
+            markers,
+            this::takeProducerId,
+            settings.maxRecordBytes() / TransactionRecord.PARTITION_BYTES);
   }
 
   /**
@@ -61,7 +68,8 @@ public final class TransactionCoordinator
    */
   public static Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
       int epoch, CoordinatorSettings settings) {
-    return new Coordinator<>(epoch, settings, log -> new TransactionCoordinator(epoch, log));
+    return new Coordinator<>(
+        epoch, settings, log -> new TransactionCoordinator(epoch, settings, log));
   }
 
   @Override

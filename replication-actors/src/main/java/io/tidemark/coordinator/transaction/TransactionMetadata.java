@@ -31,6 +31,9 @@ final class TransactionMetadata {
   /** Whether that decision kept the epoch. */
   boolean legacy;
 
+  /** Counts the transactions. It tells those apart that share an epoch. */
+  long number;
+
   private TransactionState state = TransactionState.EMPTY;
 
   /** The partitions that still need a marker. */
@@ -52,6 +55,7 @@ final class TransactionMetadata {
     last = record.last();
     marker = record.marker();
     legacy = record.legacy();
+    number = record.number();
     state = record.state();
     partitions.addAll(record.partitions());
     startedMs = record.startedMs();
@@ -112,6 +116,7 @@ final class TransactionMetadata {
         last,
         marker,
         legacy,
+        number,
         state,
         List.copyOf(partitions),
         startedMs,

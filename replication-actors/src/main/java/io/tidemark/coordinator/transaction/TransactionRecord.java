@@ -25,6 +25,9 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
   CborCodec<TransactionRecord> CODEC =
       new CborCodec<>("transaction", TransactionRecord.class, Map.of());
 
+  /** An upper estimate for each partition of a transaction. */
+  int PARTITION_BYTES = 48;
+
   @Override
   default int estimatedBytes() {
     return 1_024;
@@ -42,6 +45,7 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
       Identity last,
       Identity marker,
       boolean legacy,
+      long number,
       TransactionState state,
       List<PartitionId> partitions,
       long startedMs,
@@ -49,7 +53,7 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
       implements TransactionRecord {
     @Override
     public int estimatedBytes() {
-      return 400 + 3 * (id.length() + owner.name().length()) + 48 * partitions.size();
+      return 420 + 3 * (id.length() + owner.name().length()) + PARTITION_BYTES * partitions.size();
     }
   }
 

@@ -26,8 +26,15 @@ final class TransactionRules {
   private final TransactionStore store;
   private final Markers markers;
   private final LongSupplier producerIds;
+  private final int maxPartitions;
 
-  TransactionRules(int epoch, TransactionStore store, Markers markers, LongSupplier producerIds) {
+  TransactionRules(
+      int epoch,
+      TransactionStore store,
+      Markers markers,
+      LongSupplier producerIds,
+      int maxPartitions) {
+    this.maxPartitions = maxPartitions;
     this.epoch = epoch;
     this.store = store;
     this.markers = markers;
@@ -126,7 +133,16 @@ final class TransactionRules {
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "the transaction coordinator does not know the partition yet; try again");
     }
-    transaction.startedMs = ongoing ? transaction.startedMs : nowMs;
+    if (transaction.partitions.size() + add.partitions().size() > maxPartitions) {
+      return failed(
+          ErrorCode.INVALID_REQUEST,
+          "a transaction can write to %d partitions; use smaller transactions, or raise Akka's frame size to 2 MiB",
+          maxPartitions);
+    }
+    if (!ongoing) {
+      transaction.startedMs = nowMs;
+      transaction.number++;
+    }
     transaction.become(TransactionState.ONGOING);
     transaction.partitions.addAll(add.partitions());
     store.changed(transaction, nowMs);
@@ -193,7 +209,11 @@ final class TransactionRules {
 
   private TransactionResponse accepted(TransactionMetadata transaction) {
     return new TransactionResponse.Accepted(
-        ErrorCode.NONE, transaction.current.producerId(), transaction.current.epoch(), epoch);
+        ErrorCode.NONE,
+        transaction.current.producerId(),
+        transaction.current.epoch(),
+        epoch,
+        transaction.number);
   }
 
   private static TransactionResponse concurrent() {

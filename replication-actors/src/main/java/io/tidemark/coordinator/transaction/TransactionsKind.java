@@ -57,8 +57,8 @@ public record TransactionsKind(CoordinatorSettings settings)
 
   @Override
   public Coordinator<TransactionRequest, TransactionResponse, TransactionRecord> create(
-      PartitionId partition, int leaderEpoch) {
-    return TransactionCoordinator.create(leaderEpoch, settings);
+      PartitionId partition, int leaderEpoch, int maxBatchBytes) {
+    return TransactionCoordinator.create(leaderEpoch, settings.within(maxBatchBytes));
   }
 
   @Override

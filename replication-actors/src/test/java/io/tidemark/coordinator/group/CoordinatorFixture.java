@@ -37,6 +37,7 @@ final class CoordinatorFixture {
   final Map<Long, GroupResponse> replies = new HashMap<>();
   final Map<String, Assigned> last = new HashMap<>();
   Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
+  final List<String> warnings = new ArrayList<>();
   long deletedBefore = -1;
   long now;
   private List<GroupRecord> held;
@@ -123,6 +124,8 @@ final class CoordinatorFixture {
       } else if (effect
           instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
         deletedBefore = delete.offset();
+      } else if (effect instanceof CoordinatorEffect.Warn<GroupResponse, GroupRecord> warn) {
+        warnings.add(warn.message());
       }
     }
   }
