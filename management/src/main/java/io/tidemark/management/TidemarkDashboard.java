@@ -1,5 +1,8 @@
 package io.tidemark.management;
 
+import io.tidemark.settings.SettingsReader;
+import io.tidemark.management.http.DashboardRoutes.Rights;
+import io.tidemark.management.http.Login;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -40,38 +43,51 @@ public final class TidemarkDashboard implements ManagementRouteProvider {
    * @param readOnly whether to refuse all changes, whatever the ACLs allow
    */
   public Route routes(String principal, boolean readOnly) {
+    return routes(principal, readOnly ? Rights.READ : Rights.CHANGE).all();
+  }
+
+  private DashboardRoutes routes(String principal, Rights rights) {
     return new DashboardRoutes(
-            system, new Caller(Caller.Kind.CLIENT, principal, "the dashboard"), readOnly)
-        .all();
+        system, new Caller(Caller.Kind.CLIENT, principal, "the dashboard"), rights);
   }
 
   /**
    * The management port is often open to the network for health checks. That alone must not reveal
-   * records, so the operator has to name a principal for its visitors.
+   * records. The dashboard has its own login, because that of Akka Management can admit a request
+   * without a password.
+   *
+   * @throws IllegalArgumentException when {@code tidemark.management.password} is too short
    */
   @Override
   public Route routes(ManagementRouteProviderSettings settings) {
-    Config config = system.settings().config();
-    String principal = config.getString(PRINCIPAL);
-    Route routes = routes(principal.isEmpty() ? "ANONYMOUS" : principal, settings.readOnly());
-    if (!principal.isEmpty()) {
-      return routes;
+    return routes(system.settings().config(), settings.readOnly());
+  }
+
+  Route routes(Config config, boolean readOnly) {
+    String named = config.getString(PRINCIPAL);
+    String principal = named.isEmpty() ? "ANONYMOUS" : named;
+    Rights rights = readOnly ? Rights.READ : Rights.CHANGE;
+    Login login = new Login(new SettingsReader(config));
+    if (login.isOn()) {
+      return routes(principal, rights).behind(login);
     }
     String bound = config.getString("akka.management.http.bind-hostname");
     boolean isLocal =
         isLoopback(bound.isEmpty() ? config.getString("akka.management.http.hostname") : bound);
-    boolean needsLogin =
+    boolean isSecured =
         !config.getString("tidemark.security.secret").isEmpty()
             || config.getString("akka.remote.artery.transport").equals("tls-tcp");
     Route refusal =
         DashboardRoutes.refuseAll(
-            "The dashboard is only served on a loopback address, and without TLS or a secret."
-                + " To serve it here, set "
-                + PRINCIPAL
-                + ": everybody who reaches this port gets the rights of that user");
+            "Without a login, the dashboard is only served on a loopback address, and without TLS"
+                + " or a secret. To serve it here, set "
+                + Login.PASSWORD);
+    if (named.isEmpty() && (!isLocal || isSecured)) {
+      return refusal;
+    }
+    Route routes = routes(principal, named.isEmpty() ? rights : Rights.OVERVIEW).all();
     // A foreign web site can point its own name at the loopback address.
-    return Directives.extractHost(
-        host -> isLocal && !needsLogin && isLoopback(host) ? routes : refusal);
+    return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : refusal);
   }
 
   private static boolean isLoopback(String host) {

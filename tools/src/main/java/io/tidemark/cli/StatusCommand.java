@@ -1,5 +1,7 @@
 package io.tidemark.cli;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -25,9 +27,13 @@ import picocli.CommandLine.Option;
     version = Version.TEXT,
     description = {
       "Says whether a cluster is healthy, what is wrong, and what to do.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD.",
       "Exit code 0: healthy. 1: not healthy. 2: wrong arguments. 3: the node gives no status."
     })
 final class StatusCommand implements Callable<Integer> {
+  /** Not an option, because other users of the machine can see those. */
+  private static final String PASSWORD = "TIDEMARK_PASSWORD";
+
   private static final int NO_STATUS = 3;
   private static final int TIMEOUT_MS = 10_000;
   private static final String CLEAR_SCREEN = "\033[H\033[2J";
@@ -101,11 +107,20 @@ final class StatusCommand implements Callable<Integer> {
     HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);
+    String password = System.getenv(PASSWORD);
+    if (password != null) {
+      byte[] login = (":" + password).getBytes(StandardCharsets.UTF_8);
+      connection.setRequestProperty(
+          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+    }
     int code = connection.getResponseCode();
     try (InputStream body =
         code == HttpURLConnection.HTTP_OK
             ? connection.getInputStream()
             : connection.getErrorStream()) {
+      if (code == HttpURLConnection.HTTP_UNAUTHORIZED) {
+        throw new IOException("it needs the dashboard's password in the variable " + PASSWORD);
+      }
       boolean isJson = body != null && "application/json".equals(connection.getContentType());
       JsonNode answer = isJson ? mapper.readTree(body) : mapper.createObjectNode();
       if (!answer.has("problems")) {

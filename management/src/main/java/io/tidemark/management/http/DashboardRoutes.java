@@ -1,5 +1,7 @@
 package io.tidemark.management.http;
 
+import akka.http.javadsl.model.headers.HttpChallenge;
+import akka.http.javadsl.model.headers.WWWAuthenticate;
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpRequest;
@@ -39,12 +41,20 @@ public final class DashboardRoutes {
 
   private final ActorSystem<?> system;
   private final Caller caller;
-  private final boolean readOnly;
+  private final Rights rights;
 
-  public DashboardRoutes(ActorSystem<?> system, Caller caller, boolean readOnly) {
+  /** What visitors may do at most, whatever the ACLs allow. */
+  public enum Rights {
+    /** Everything but records and changes. */
+    OVERVIEW,
+    READ,
+    CHANGE
+  }
+
+  public DashboardRoutes(ActorSystem<?> system, Caller caller, Rights rights) {
     this.system = system;
     this.caller = caller;
-    this.readOnly = readOnly;
+    this.rights = rights;
   }
 
   public Route all() {
@@ -64,6 +74,19 @@ public final class DashboardRoutes {
   public static Route refuseAll(String reason) {
     return Directives.pathPrefix(
         ROOT, () -> Directives.complete(failure(new HttpException(StatusCodes.FORBIDDEN, reason))));
+  }
+
+  /** Asks for the password before anything else. Browsers show their dialog for it. */
+  public Route behind(Login login) {
+    HttpResponse challenge =
+        failure(
+                new HttpException(
+                    StatusCodes.UNAUTHORIZED,
+                    "The password is missing or wrong; it is the node's " + Login.PASSWORD))
+            .addHeader(WWWAuthenticate.create(HttpChallenge.createBasic("Tidemark")));
+    Route refusal = Directives.pathPrefix(ROOT, () -> Directives.complete(challenge));
+    Route routes = all();
+    return Directives.extractRequest(request -> login.admits(request) ? routes : refusal);
   }
 
   private CompletionStage<HttpResponse> answer(String name, HttpRequest request) {
@@ -100,16 +123,20 @@ public final class DashboardRoutes {
       case "partitions" -> now().thenApply(it -> Tables.partitions(apiRequest, it));
       case "groups" -> now().thenApply(it -> Tables.groups(apiRequest, it));
       case "group" -> now().thenApply(it -> Tables.group(apiRequest, it));
-      case "records" -> RecordSearch.run(apiRequest, system);
+      case "records" -> {
+        requireLogin();
+        yield RecordSearch.run(apiRequest, system);
+      }
       case "log-levels" ->
           CompletableFuture.completedFuture(
-              Map.of("readOnly", readOnly, "levels", LogLevels.all()));
+              Map.of("readOnly", rights != Rights.CHANGE, "levels", LogLevels.all()));
       default -> throw unknown("GET " + name);
     };
   }
 
   private CompletionStage<?> change(String call, ApiRequest apiRequest) {
-    if (readOnly) {
+    requireLogin();
+    if (rights != Rights.CHANGE) {
       throw new HttpException(
           StatusCodes.FORBIDDEN,
           "The dashboard is read-only. To allow changes, set akka.management.http.route-providers-read-only = false");
@@ -122,6 +149,13 @@ public final class DashboardRoutes {
       case "DELETE records" -> Repairs.deleteRecords(apiRequest);
       default -> throw unknown(call);
     };
+  }
+
+  private void requireLogin() {
+    if (rights == Rights.OVERVIEW) {
+      throw new HttpException(
+          StatusCodes.FORBIDDEN, "Records and changes need a login; set " + Login.PASSWORD);
+    }
   }
 
   private CompletionStage<ClusterWatch.Snapshot> now() {

@@ -1,0 +1,102 @@
+package io.tidemark.management;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.http.javadsl.server.Route;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
+import java.net.Socket;
+import java.util.Base64;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class DashboardLoginTest {
+  private static final String PASSWORD = "0123456789abcdef";
+  private static final String RECORDS = "GET /tidemark/api/records?topic=orders&partition=0";
+  private static final String DELETE = RECORDS.replace("GET", "DELETE") + "&before=0";
+  private static final String TOPICS = "GET /tidemark/api/topics";
+  private static final String LOCAL = "Host: 127.0.0.1";
+  private static final String FOREIGN = "Host: foreign.example";
+
+  @RegisterExtension static final TidemarkTestKit KIT = TidemarkTestKit.singleNode();
+
+  @BeforeAll
+  static void createTopic() {
+    KIT.createTopic("orders", 1);
+  }
+
+  /** The routes of a port with these settings. The test serves them on loopback in any case. */
+  private static int serve(String host, String settings) {
+    Config config =
+        ConfigFactory.parseString(
+                "akka.management.http.hostname = \"%s\", tidemark.management { %s }"
+                    .formatted(host, settings))
+            .withFallback(KIT.node(1).settings().config());
+    Route routes = new TidemarkDashboard(KIT.node(1)).routes(config, false);
+    return DashboardClient.of(KIT.node(1), routes).port();
+  }
+
+  private static int status(int port, String request, String... headers) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      String text = request + " HTTP/1.1\r\n" + String.join("\r\n", headers) + "\r\n\r\n";
+      socket.getOutputStream().write(text.getBytes(UTF_8));
+      return Integer.parseInt(new String(socket.getInputStream().readNBytes(12), 9, 3, UTF_8));
+    }
+  }
+
+  private static String basic(String password) {
+    return "Authorization: Basic "
+        + Base64.getEncoder().encodeToString(("anybody:" + password).getBytes(UTF_8));
+  }
+
+  @Test
+  void with_a_password_each_request_needs_it() throws IOException {
+    int port = serve("0.0.0.0", "password = " + PASSWORD);
+
+    assertEquals(401, status(port, RECORDS, LOCAL));
+    assertEquals(401, status(port, "GET /tidemark/", LOCAL));
+    assertEquals(401, status(port, RECORDS, LOCAL, basic("")));
+    assertEquals(401, status(port, DELETE, LOCAL, basic(PASSWORD + "0")));
+    assertEquals(401, status(port, RECORDS, LOCAL, "Authorization: Other a=b"));
+    assertEquals(200, status(port, RECORDS, FOREIGN, basic(PASSWORD)));
+    assertEquals(200, status(port, RECORDS, FOREIGN, "Authorization: Bearer " + PASSWORD));
+  }
+
+  @Test
+  void a_principal_without_a_password_gets_neither_records_nor_changes() throws IOException {
+    for (String host : new String[] {"127.0.0.1", "0.0.0.0"}) {
+      int port = serve(host, "principal = ada");
+
+      assertEquals(200, status(port, TOPICS, LOCAL));
+      assertEquals(403, status(port, RECORDS, LOCAL));
+      assertEquals(403, status(port, DELETE, LOCAL));
+    }
+  }
+
+  @Test
+  void a_port_on_loopback_serves_no_foreign_name_without_a_password() throws IOException {
+    assertEquals(403, status(serve("127.0.0.1", "principal = ada"), TOPICS, FOREIGN));
+  }
+
+  @Test
+  void another_address_serves_nothing_by_default() throws IOException {
+    assertEquals(403, status(serve("0.0.0.0", ""), TOPICS, LOCAL));
+  }
+
+  @Test
+  void a_short_password_is_refused_and_not_shown() {
+    String error =
+        assertThrows(IllegalArgumentException.class, () -> serve("0.0.0.0", "password = sesame"))
+            .getMessage();
+
+    assertTrue(error.contains("tidemark.management.password"), error);
+    assertFalse(error.contains("sesame"), error);
+  }
+}
