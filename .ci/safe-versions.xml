@@ -8,15 +8,16 @@
     <bannedDependencies>
       <message>This version has a known weakness. See .ci/safe-versions.xml, and raise it in pom.xml.</message>
       <excludes>
-        <exclude>at.yawk.lz4:lz4-java:(,1.11.2)</exclude> <!-- CVE-2026-59949, GHSA-6cx8-rjf8-pr8g -->
+        <exclude>at.yawk.lz4:lz4-java:(,1.11.4)</exclude> <!-- CVE-2026-106451 -->
         <exclude>org.lz4:lz4-java</exclude> <!-- CVE-2025-66566; fixed only in at.yawk.lz4 -->
-        <exclude>ch.qos.logback:*:(,1.5.36)</exclude> <!-- CVE-2026-13006 -->
-        <exclude>com.fasterxml.jackson.core:jackson-core:(,2.22.2)</exclude> <!-- CVE-2026-68498 -->
-        <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.22.2)</exclude> <!-- CVE-2026-68497 -->
+        <exclude>ch.qos.logback:*:(,1.6.3)</exclude> <!-- CVE-2026-19880 -->
+        <exclude>com.fasterxml.jackson.core:jackson-core:(,2.22.3)</exclude> <!-- CVE-2026-89407 -->
+        <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.22.3)</exclude> <!-- CVE-2026-91776 -->
         <exclude>com.github.luben:zstd-jni:(,1.5.7-14)</exclude> <!-- CVE-2026-87795 -->
         <exclude>com.h2database:h2:(,2.2.220)</exclude> <!-- CVE-2022-45868 -->
-        <exclude>org.apache.kafka:kafka-clients:(,3.9.1)</exclude> <!-- CVE-2025-27817 -->
-        <exclude>org.xerial.snappy:snappy-java:(,1.1.10.4)</exclude> <!-- CVE-2023-43642 -->
+        <exclude>org.apache.kafka:kafka-clients:(,3.9.2),[4.0.0,4.0.2),[4.1.0,4.1.2)</exclude> <!-- CVE-2026-35554 -->
+        <exclude>org.bitbucket.b_c:jose4j:(,0.9.6)</exclude> <!-- CVE-2024-29371 -->
+        <exclude>org.xerial.snappy:snappy-java:(,1.1.10.10)</exclude> <!-- CVE-2026-93451 -->
         <!-- akka -->
         <exclude>com.typesafe.akka:akka-actor_2.13:(,2.8.1)</exclude> <!-- CVE-2023-31442 -->
         <exclude>com.typesafe.akka:akka-http-core_2.13:(,10.5.3)</exclude> <!-- CVE-2023-44487 -->

@@ -67,7 +67,6 @@ public final class PekkoEdition {
               "pekko-connectors-kafka_2.13:1.1.0 $1:3.8.0"),
           // Pekko needs version 2 of SLF4J, and that another backend.
           new Rule("SLF4J 1\\.7", "SLF4J 2"),
-          new Rule("Logback 1\\.2", "Logback 1.5"),
           new Rule("(slf4j-simple</artifactId>\\s*<version>)1\\.7\\.\\d+", "$12.0.17"),
           new Rule(
               "https://doc\\.akka\\.io/docs/akka-(projection|management)/([\\d.]+|current)/",
