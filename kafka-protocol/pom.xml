@@ -101,6 +101,9 @@
                     <exclude>META-INF/**</exclude>
                     <exclude>common/**</exclude>
                     <exclude>kafka/**</exclude>
+                    <!-- This module has its own: see docs/adr/0016-the-cost-of-a-request.md. -->
+                    <exclude>org/apache/kafka/common/TopicPartition.class</exclude>
+                    <exclude>org/apache/kafka/common/utils/internals/ImplicitLinkedHashMultiCollection.class</exclude>
                   </excludes>
                 </filter>
               </filters>

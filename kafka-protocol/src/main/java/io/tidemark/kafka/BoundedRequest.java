@@ -37,11 +37,15 @@ final class BoundedRequest extends ByteBufferAccessor {
   static AbstractRequest body(RequestContext context, ByteBuffer payload) {
     RequestHeader header = context.header;
     // The context answers an unknown version of ApiVersions, and rejects that of other APIs.
-    return header.isApiVersionSupported()
-        ? AbstractRequest.parseRequest(
+    if (!header.isApiVersionSupported()) {
+      return context.parseRequest(ByteBuffer.allocate(0)).request;
+    }
+    AbstractRequest request =
+        AbstractRequest.parseRequest(
                 header.apiKey(), header.apiVersion(), new BoundedRequest(payload))
-            .request
-        : context.parseRequest(ByteBuffer.allocate(0)).request;
+            .request;
+    Repeats.remove(request.data());
+    return request;
   }
 
   /** Kafka's parsers compare the length of a list with it, before they allocate the list. */

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import org.apache.kafka.common.network.NetworkReceive;
 import io.tidemark.kafka.common.Exchange;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
@@ -28,6 +29,9 @@ final class Connection implements ClientMemory.Holder {
 
   /** Of the answer that is being sent; 0 for none. */
   private long writingBytes;
+
+  /** A request to log in again, which waits for the answers to all earlier ones; or null. */
+  private NetworkReceive login;
 
   /** Null until the client has authenticated. */
   private Quota quota;
@@ -81,7 +85,20 @@ final class Connection implements ClientMemory.Holder {
   }
 
   boolean isFull() {
-    return exchanges.size() >= MAX_IN_FLIGHT;
+    return exchanges.size() >= MAX_IN_FLIGHT || login != null;
+  }
+
+  void holdLogin(NetworkReceive handshake) {
+    login = handshake;
+  }
+
+  /** The waiting login, when all earlier answers are sent; else null. */
+  NetworkReceive takeLogin() {
+    NetworkReceive due = exchanges.isEmpty() && !isWriting() ? login : null;
+    if (due != null) {
+      login = null;
+    }
+    return due;
   }
 
   /** The oldest request, if it is answered; else null. */

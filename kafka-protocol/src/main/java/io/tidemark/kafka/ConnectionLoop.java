@@ -1,5 +1,8 @@
 package io.tidemark.kafka;
 
+import org.apache.kafka.common.protocol.ApiKeys;
+import java.util.Optional;
+import java.nio.ByteBuffer;
 import io.tidemark.common.Acl;
 import io.tidemark.kafka.common.Exchange;
 import io.tidemark.kafka.common.SilentLogs;
@@ -70,6 +73,12 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   private final Set<Connection> greeting = new HashSet<>();
   private final Set<Connection> throttled = new HashSet<>();
 
+  private final KeyRotation keys;
+
+  /** Each belongs to a request in flight, and these are limited. */
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+  private volatile Thread thread;
   private long lastId;
   private volatile boolean closed;
 
@@ -84,6 +93,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     this.router = router;
     this.limits = new ConnectionLimits<>(maximum);
     this.quotas = quotas;
+    this.keys = new KeyRotation(channels);
     Metrics metrics = new Metrics();
     this.memory =
         new SimpleMemoryPool(MAX_MEMORY_BYTES, MAX_REQUEST_BYTES, false, metrics.sensor("memory"));
@@ -114,17 +124,34 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
   /** An answer of the connection is there; for any thread. */
   void answered(Connection connection) {
     answered.add(connection);
-    selector.wakeup();
+    if (Thread.currentThread() != thread) {
+      selector.wakeup();
+    }
+  }
+
+  /** Runs the task on the loop's thread; for any thread. */
+  void execute(Runnable task) {
+    if (Thread.currentThread() == thread) {
+      task.run();
+    } else {
+      tasks.add(task);
+      selector.wakeup();
+    }
   }
 
   @Override
   public void run() {
+    thread = Thread.currentThread();
     while (!closed) {
       try {
         // One for each poll, so that a flood of connections leaves time for the others.
         if (!accepted.isEmpty()) {
           register(accepted.remove());
           selector.wakeup();
+        }
+        // Not those that arrive meanwhile, so that a request of many steps leaves time for others.
+        for (int left = tasks.size(); left > 0; left--) {
+          tasks.remove().run();
         }
         for (Connection it = answered.poll(); it != null; it = answered.poll()) {
           write(it);
@@ -136,7 +163,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
         }
         List.copyOf(greeting).forEach(this::checkGreeting);
         List.copyOf(throttled).forEach(this::muteOrUnmute);
-        selector.poll(greeting.isEmpty() && throttled.isEmpty() ? POLL_MS : SHORT_POLL_MS);
+        selector.poll(pollMs());
         selector.disconnected().forEach(this::disconnected);
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
@@ -147,7 +174,15 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
     selector.close();
   }
 
+  private long pollMs() {
+    if (!tasks.isEmpty() || !answered.isEmpty()) {
+      return 0;
+    }
+    return greeting.isEmpty() && throttled.isEmpty() ? POLL_MS : SHORT_POLL_MS;
+  }
+
   private void register(SocketChannel socket) {
+    keys.check();
     String id = Long.toString(lastId++);
     try {
       socket.configureBlocking(false);
@@ -235,11 +270,45 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       release(receive);
       return;
     }
-    Exchange exchange = connection.begin(() -> release(receive));
     authenticated(connection);
     // Only now, so that silent connections can be replaced on a port without a login, too.
     limits.authenticated(connection);
     connection.quota().received(receive.size(), System.nanoTime());
+    if (isLogin(receive.payload())) {
+      connection.holdLogin(receive);
+      write(connection);
+      muteOrUnmute(connection);
+    } else {
+      handle(connection, receive);
+    }
+  }
+
+  private static boolean isLogin(ByteBuffer request) {
+    return request.limit() >= Short.BYTES
+        && request.limit() <= ConnectionLimits.GREETING_BYTES
+        && request.getShort(0) == ApiKeys.SASL_HANDSHAKE.id;
+  }
+
+  /** Kafka's channel writes the answers of a login itself, so no other may be due (KIP-368). */
+  private void logInAgain(Connection connection, NetworkReceive handshake) {
+    try {
+      if (channelOf(connection).maybeBeginServerReauthentication(handshake, System::nanoTime)) {
+        release(handshake);
+      } else {
+        handle(connection, handshake);
+      }
+    } catch (IOException | RuntimeException e) {
+      release(handshake);
+      fail(connection, "it cannot log in again: " + e);
+    }
+  }
+
+  private void handle(Connection connection, NetworkReceive receive) {
+    Exchange exchange = connection.begin(() -> release(receive));
+    if (channelOf(connection).serverAuthenticationSessionExpired(System.nanoTime())) {
+      fail(connection, "its token has expired, and it did not log in again");
+      return;
+    }
     muteOrUnmute(connection);
     try {
       router.handle(receive.payload(), channelOf(connection), connection.client(), exchange);
@@ -284,6 +353,10 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       connection.quota().sent(next.answer().size(), System.nanoTime());
       selector.send(new NetworkSend(connection.id(), next.answer()));
     }
+    NetworkReceive login = isOpen ? connection.takeLogin() : null;
+    if (login != null) {
+      logInAgain(connection, login);
+    }
     muteOrUnmute(connection);
   }
 
@@ -307,6 +380,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
       greeting.remove(connection);
       throttled.remove(connection);
       connection.end();
+      Optional.ofNullable(connection.takeLogin()).ifPresent(ConnectionLoop::release);
       buffers.buffersChanged(connection);
     }
   }

@@ -61,7 +61,8 @@ final class KafkaPort implements ClientPort {
 
   @Override
   public Runnable prepare(int brokerId, BrokerApi broker, Quotas quotas) {
-    RequestRouter router = new RequestRouter(brokerId, broker, settings);
+    RequestRouter router =
+        new RequestRouter(brokerId, broker, settings, task -> connections.execute(task));
     connections =
         new ConnectionLoop(
             router,

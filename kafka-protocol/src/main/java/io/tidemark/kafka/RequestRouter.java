@@ -1,5 +1,7 @@
 package io.tidemark.kafka;
 
+import io.tidemark.broker.AnswersOn;
+import java.util.concurrent.Executor;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.admin.AclRequests;
 import io.tidemark.kafka.common.Client;
@@ -83,13 +85,17 @@ final class RequestRouter {
   private final Handlers handlers;
   private final RateLimitedLogger faults =
       new RateLimitedLogger(LoggerFactory.getLogger(RequestRouter.class));
+  private final Executor network;
   private final ProduceRequests produces;
   private final ApiVersionCollection versions = new ApiVersionCollection();
 
   /**
    * @param brokerId this node's
+   * @param network runs a task on the thread of the connections
    */
-  RequestRouter(int brokerId, BrokerApi broker, KafkaSettings settings) {
+  RequestRouter(int brokerId, BrokerApi node, KafkaSettings settings, Executor network) {
+    BrokerApi broker = new AnswersOn(network::execute, node);
+    this.network = network;
     this.handlers = new Handlers(broker);
     this.produces = new ProduceRequests(broker);
     handlers.add(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::apiVersions);
@@ -117,12 +123,17 @@ final class RequestRouter {
     handlers.add(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::delete);
     AdminApis.addTopics(handlers, brokerId, broker, settings);
     AdminApis.addCluster(handlers, brokerId, broker, settings);
-    handlers.apis().forEach(api -> versions.add(versionsOf(api)));
     if (settings.security().hasLogin()) {
-      // The connection itself answers them, before any request comes here.
-      versions.add(versionsOf(ApiKeys.SASL_HANDSHAKE));
-      versions.add(versionsOf(ApiKeys.SASL_AUTHENTICATE));
+      // The connection itself answers them when a login is due.
+      handlers.add(ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::refuseLogin);
+      handlers.add(ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::refuseLogin);
     }
+    handlers.apis().forEach(api -> versions.add(versionsOf(api)));
+  }
+
+  private static void refuseLogin(
+      AbstractRequest request, Caller caller, Consumer<AbstractResponse> answer) {
+    answer.accept(request.getErrorResponse(Errors.ILLEGAL_SASL_STATE.exception()));
   }
 
   private void addGroups(int brokerId, BrokerApi broker) {
@@ -205,16 +216,7 @@ final class RequestRouter {
     Caller caller =
         new Caller(Caller.Kind.CLIENT, context.principal().getName(), client.getHostAddress());
     Consumer<AbstractResponse> answer =
-        response -> {
-          try {
-            Send send = context.buildResponseSend(response);
-            exchange.answer(response instanceof FetchResponse ? new FetchSend(send) : send);
-          } catch (RuntimeException e) {
-            faults.warn(
-                () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, header));
-            exchange.closeConnection();
-          }
-        };
+        response -> network.execute(() -> send(response, context, exchange));
     try {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
         produces.write(produce, caller, exchange);
@@ -225,6 +227,17 @@ final class RequestRouter {
       answer.accept(request.getErrorResponse(e));
     } catch (RuntimeException e) {
       faults.warn(() -> "Cannot answer a Kafka client: %s: %s".formatted(e, header));
+      exchange.closeConnection();
+    }
+  }
+
+  private void send(AbstractResponse response, RequestContext context, Exchange exchange) {
+    try {
+      Send send = context.buildResponseSend(response);
+      exchange.answer(response instanceof FetchResponse ? new FetchSend(send) : send);
+    } catch (RuntimeException e) {
+      faults.warn(
+          () -> "Cannot encode the answer to a Kafka client: %s: %s".formatted(e, context.header));
       exchange.closeConnection();
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import org.jose4j.jwt.NumericDate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -29,20 +30,25 @@ public final class Tokens {
   }
 
   public String issue(String issuer, String audience) throws JoseException {
+    String url = urlOf(token(issuer, audience, 3_600));
+    System.setProperty(BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG, url);
+    return url;
+  }
+
+  /** The token itself. */
+  public String token(String issuer, String audience, int validSeconds) throws JoseException {
     JwtClaims claims = new JwtClaims();
     claims.setSubject("alice");
     claims.setIssuer(issuer);
     claims.setAudience(audience);
-    claims.setIssuedAtToNow();
-    claims.setExpirationTimeMinutesInTheFuture(60);
+    claims.setIssuedAt(NumericDate.fromSeconds(NumericDate.now().getValue() - 60));
+    claims.setExpirationTime(NumericDate.fromSeconds(NumericDate.now().getValue() + validSeconds));
     claims.setClaim("roles", "x".repeat(2_000));
     JsonWebSignature token = new JsonWebSignature();
     token.setPayload(claims.toJson());
     token.setKey(key.getPrivateKey());
     token.setAlgorithmHeaderValue("RS256");
-    String url = urlOf(token.getCompactSerialization());
-    System.setProperty(BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG, url);
-    return url;
+    return token.getCompactSerialization();
   }
 
   private static String urlOf(String content) {

@@ -45,6 +45,9 @@ import org.apache.kafka.common.resource.ResourceType;
  * ones.
  */
 public final class AclRequests {
+  /** Of a filter with a rule, in one request. */
+  private static final int MAX_COMPARISONS = 1_000_000;
+
   private final BrokerApi broker;
 
   public AclRequests(BrokerApi broker) {
@@ -93,6 +96,11 @@ public final class AclRequests {
 
   private CompletionStage<AbstractResponse> delete(
       DeleteAclsRequest request, Caller caller, List<Acl> all) {
+    if ((long) request.filters().size() * all.size() > MAX_COMPARISONS) {
+      throw Errors.INVALID_REQUEST.exception(
+          "too many filters for %d ACLs; send at most %d in one request"
+              .formatted(all.size(), MAX_COMPARISONS / all.size()));
+    }
     DeleteAclsResponseData response = new DeleteAclsResponseData();
     Set<Acl> left = new LinkedHashSet<>(all);
     for (AclBindingFilter filter : request.filters()) {
@@ -116,8 +124,7 @@ public final class AclRequests {
     Acl last = known.isEmpty() ? null : known.get(known.size() - 1);
     return control(caller, new ControllerRequest.ListAcls(last))
         .thenApply(response -> ((ControllerResponse.AclsListed) response).acls())
-        // Not on the broker's thread, because filters over many rules take time.
-        .thenComposeAsync(
+        .thenCompose(
             page ->
                 known.addAll(page)
                     ? list(caller, known)

@@ -60,7 +60,7 @@ public final class ConfigRequests {
   public void describe(
       DescribeConfigsRequest request, Caller caller, Consumer<AbstractResponse> answer) {
     var response = new DescribeConfigsResponseData();
-    for (DescribeConfigsResource asked : new LinkedHashSet<>(request.data().resources())) {
+    for (DescribeConfigsResource asked : request.data().resources()) {
       DescribeConfigsResult result = describe(asked, caller);
       if (asked.configurationKeys() != null && !asked.configurationKeys().isEmpty()) {
         result.configs().removeIf(it -> !asked.configurationKeys().contains(it.name()));

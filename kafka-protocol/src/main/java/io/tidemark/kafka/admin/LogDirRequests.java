@@ -1,5 +1,8 @@
 package io.tidemark.kafka.admin;
 
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Set;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.common.Steps;
 import io.tidemark.metadata.MetadataImage;
@@ -42,10 +45,16 @@ public final class LogDirRequests {
   public CompletableFuture<AbstractResponse> answer(DescribeLogDirsRequest request, Caller caller) {
     MetadataImage image = broker.image();
     Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
+    Map<String, Set<Integer>> asked = new HashMap<>();
+    if (!request.isAllTopicPartitions()) {
+      for (var topic : request.data().topics()) {
+        asked.computeIfAbsent(topic.topic(), it -> new HashSet<>()).addAll(topic.partitions());
+      }
+    }
     Steps steps = new Steps();
     for (PartitionId id : image.partitionsOn(brokerId)) {
       String name = image.topicsById().get(id.topicId()).name();
-      if (isAsked(request, name, id.partition())) {
+      if (request.isAllTopicPartitions() || asked.getOrDefault(name, Set.of()).contains(id.partition())) {
         var topic = topics.computeIfAbsent(name, it -> new DescribeLogDirsTopic().setName(it));
         steps.add(
             () -> sizeOf(id, caller),
@@ -84,13 +93,6 @@ public final class LogDirRequests {
     return measuring.copy().completeOnTimeout(Space.UNKNOWN, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
-  private static boolean isAsked(DescribeLogDirsRequest request, String topic, int partition) {
-    if (request.isAllTopicPartitions()) {
-      return true;
-    }
-    var asked = request.data().topics().find(topic);
-    return asked != null && asked.partitions().contains(partition);
-  }
 
   private CompletableFuture<Long> sizeOf(PartitionId id, Caller caller) {
     CompletableFuture<Long> size = new CompletableFuture<>();

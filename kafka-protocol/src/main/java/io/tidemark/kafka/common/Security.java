@@ -92,6 +92,9 @@ public record Security(
       config.put(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, keystore);
       config.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, typeOf(keystore));
       putPassword(config, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG, keystorePassword);
+      // A rotated certificate may have other names, as it may after a restart.
+      config.put(BrokerSecurityConfigs.SSL_ALLOW_DN_CHANGES_CONFIG, true);
+      config.put(BrokerSecurityConfigs.SSL_ALLOW_SAN_CHANGES_CONFIG, true);
     }
     if (!truststore.isEmpty()) {
       config.put(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, truststore);

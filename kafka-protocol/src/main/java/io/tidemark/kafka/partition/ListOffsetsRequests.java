@@ -1,5 +1,6 @@
 package io.tidemark.kafka.partition;
 
+import org.apache.kafka.common.TopicPartition;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.common.Countdown;
 import io.tidemark.kafka.common.KafkaErrors;
@@ -45,7 +46,11 @@ public final class ListOffsetsRequests {
         answered.partitions().add(partition);
         PartitionId id = topics.partition(topic.name(), null, each.partitionIndex());
         Position position = positionOf(each.timestamp());
-        if (id == null || position == null) {
+        if (request.duplicatePartitions().contains(new TopicPartition(topic.name(), each.partitionIndex()))) {
+          // As in Kafka. Each of them could search the disk.
+          partition.setErrorCode(Errors.INVALID_REQUEST.code());
+          answers.answered();
+        } else if (id == null || position == null) {
           Errors error = id == null ? Topics.unknown(topic.name()) : Errors.UNSUPPORTED_VERSION;
           partition.setErrorCode(error.code());
           answers.answered();

@@ -118,7 +118,7 @@ public final class TransactionListings {
       coordinators.ask(
           Caller.APPLICATION,
           new ListTransactions(partition),
-          // A client's pattern must not take the coordinator's thread.
+          // A client's pattern over many ids must not take the thread of all clients.
           found ->
               ForkJoinPool.commonPool()
                   .execute(

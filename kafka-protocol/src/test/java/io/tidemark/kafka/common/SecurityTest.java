@@ -1,5 +1,18 @@
 package io.tidemark.kafka.common;
 
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.awaitility.core.ConditionFactory;
+import org.awaitility.Awaitility;
+import java.util.Map;
+import java.io.UncheckedIOException;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -32,8 +45,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SecurityTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final String PASSWORD = "with \\ and \" in it";
-  private static final Path KEYS = createKeys();
+  private static final Path KEYS = createKeys("localhost");
+  private static final Path NODE_KEYS = KEYS.resolveSibling("node.p12");
   private static final Tokens TOKENS = new Tokens();
+
+  static {
+    NODE_KEYS.toFile().deleteOnExit();
+    install(KEYS);
+  }
 
   @RegisterExtension
   static final TidemarkTestKit KIT =
@@ -47,9 +66,17 @@ class SecurityTest {
                 oauth { jwks-url = "%s", issuer = login, audience = tidemark }
               }
               """
-                  .formatted(PORT, KEYS, TOKENS.publicKeys()));
+                  .formatted(PORT, NODE_KEYS, TOKENS.publicKeys()));
 
-  private static Path createKeys() {
+  private static void install(Path keys) {
+    try {
+      Files.write(NODE_KEYS, Files.readAllBytes(keys));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Path createKeys(String name) {
     try {
       Path dir = Files.createTempDirectory("tidemark-keys");
       Path keys = dir.resolve("keys.p12");
@@ -62,7 +89,7 @@ class SecurityTest {
                   "-keyalg",
                   "EC",
                   "-dname",
-                  "CN=localhost",
+                  "CN=" + name,
                   "-ext",
                   "san=ip:127.0.0.1",
                   "-storetype",
@@ -166,6 +193,96 @@ class SecurityTest {
         OAuthBearerLoginModule.class.getName()
             + " required unsecuredLoginStringClaim_sub=alice unsecuredLoginStringClaim_iss=login"
             + " unsecuredLoginStringClaim_aud=tidemark;");
+  }
+
+  private static ConditionFactory poll() {
+    return Awaitility.await()
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofMinutes(1));
+  }
+
+  private static void handshake(TlsWire wire) throws IOException {
+    wire.send(1, new SaslHandshakeRequestData().setMechanism("OAUTHBEARER"));
+  }
+
+  private static void authenticate(TlsWire wire, int validSeconds) throws Exception {
+    assertEquals(Map.of(Errors.NONE, 1), wire.receive().errorCounts());
+    String token = TOKENS.token("login", "tidemark", validSeconds);
+    byte[] greeting = ("n,,\1auth=Bearer " + token + "\1\1").getBytes(UTF_8);
+    wire.send(2, new SaslAuthenticateRequestData().setAuthBytes(greeting));
+    assertEquals(Map.of(Errors.NONE, 1), wire.receive().errorCounts());
+  }
+
+  private static TlsWire loggedIn(int validSeconds) throws Exception {
+    TlsWire wire = new TlsWire(PORT, KEYS);
+    handshake(wire);
+    authenticate(wire, validSeconds);
+    return wire;
+  }
+
+  private static boolean isServed(TlsWire wire) {
+    try {
+      wire.send(0, new ApiVersionsRequestData()).receive();
+      return true;
+    } catch (IOException closed) {
+      return false;
+    }
+  }
+
+  @Test
+  void a_connection_ends_with_its_token_unless_the_client_logs_in_again() throws Exception {
+    try (TlsWire renewed = loggedIn(2);
+        TlsWire expiring = loggedIn(2)) {
+      handshake(renewed);
+      authenticate(renewed, 3_600);
+
+      poll().until(() -> !isServed(expiring));
+      assertTrue(isServed(renewed));
+    }
+  }
+
+  /** Kafka's check of tokens allows for clocks that differ by 30 s. */
+  @Test
+  void a_token_that_has_just_expired_opens_no_session() throws Exception {
+    try (TlsWire wire = loggedIn(-2)) {
+      assertFalse(isServed(wire));
+    }
+  }
+
+  @Test
+  void a_second_login_is_answered_after_the_requests_before_it() throws Exception {
+    KIT.createTopic("quiet", 1);
+    var partition = new FetchRequestData.FetchPartition().setPartitionMaxBytes(1_000);
+    var topic = new FetchRequestData.FetchTopic().setTopic("quiet");
+    try (TlsWire wire = loggedIn(3_600)) {
+      wire.send(
+          11,
+          new FetchRequestData()
+              .setMaxWaitMs(200)
+              .setMinBytes(1)
+              .setTopics(List.of(topic.setPartitions(List.of(partition)))));
+      handshake(wire);
+
+      assertInstanceOf(FetchResponse.class, wire.receive());
+      authenticate(wire, 3_600);
+      assertTrue(isServed(wire));
+    }
+  }
+
+  @Test
+  void new_connections_get_a_rotated_certificate_and_open_ones_stay() throws Exception {
+    Path next = createKeys("another-name");
+    try (TlsWire open = loggedIn(3_600)) {
+      install(next);
+
+      poll().ignoreExceptions().untilAsserted(() -> new TlsWire(PORT, next).close());
+      assertTrue(isServed(open));
+    } finally {
+      install(KEYS);
+      poll().ignoreExceptions().untilAsserted(() -> new TlsWire(PORT, KEYS).close());
+    }
   }
 
   @Test

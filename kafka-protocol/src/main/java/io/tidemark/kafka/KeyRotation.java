@@ -1,0 +1,38 @@
+package io.tidemark.kafka;
+
+import io.tidemark.security.RateLimitedLogger;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Reconfigurable;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.slf4j.LoggerFactory;
+
+/** Gives new connections the port's current keystore and truststore. For the loop's thread. */
+final class KeyRotation {
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final RateLimitedLogger faults =
+      new RateLimitedLogger(LoggerFactory.getLogger(KeyRotation.class));
+  private final ChannelBuilder channels;
+  private long checkedAt = System.nanoTime();
+
+  KeyRotation(ChannelBuilder channels) {
+    this.channels = channels;
+  }
+
+  void check() {
+    long now = System.nanoTime();
+    if (now - checkedAt >= CHECK_NANOS && channels instanceof Reconfigurable tls) {
+      checkedAt = now;
+      try {
+        // Without new settings, it reads the files again if their time of modification has changed.
+        tls.reconfigure(Map.of());
+      } catch (RuntimeException e) {
+        faults.warn(
+            () ->
+                "Cannot read the changed files of tidemark.kafka.tls; the port keeps its keys, and tries again: "
+                    + e);
+      }
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.kafka;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/**
+ * Removes what a request names for a second time, where a few bytes ask for a large answer. So an
+ * answer has each part of the cluster's state at most once. Clients look up answers by their names.
+ */
+final class Repeats {
+  private static final int MAX_FILTERS = 100;
+
+  /** The partitions that were named, by the topic's name and id. */
+  private final Map<String, Set<Integer>> seen = new HashMap<>();
+
+  private Repeats() {}
+
+  /**
+   * @throws InvalidRequestException when no part of the request can be left out
+   */
+  static void remove(ApiMessage request) {
+    if (request instanceof FetchRequestData data) {
+      Repeats all = new Repeats();
+      for (var topic : data.topics()) {
+        all.remove(topic.topic() + topic.topicId(), topic.partitions(), it -> it.partition());
+      }
+    } else if (request instanceof ProduceRequestData data) {
+      Repeats all = new Repeats();
+      for (var topic : data.topicData()) {
+        if (all.remove(topic.name() + topic.topicId(), topic.partitionData(), it -> it.index())) {
+          throw new InvalidRequestException("a produce request names a partition twice");
+        }
+      }
+    } else if (request instanceof OffsetFetchRequestData data) {
+      removeOffsets(data);
+    } else if (request instanceof OffsetForLeaderEpochRequestData data) {
+      Repeats all = new Repeats();
+      data.topics().forEach(topic -> all.remove(topic.topic(), topic.partitions(), it -> it.partition()));
+    } else if (request instanceof DescribeProducersRequestData data) {
+      Repeats all = new Repeats();
+      data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
+    } else if (request instanceof DescribeTransactionsRequestData data) {
+      keepFirst(data.transactionalIds(), it -> it);
+    } else if (request instanceof DescribeConfigsRequestData data) {
+      keepFirst(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+    } else if (request instanceof ListGroupsRequestData data
+        && data.statesFilter().size() + data.typesFilter().size() > MAX_FILTERS) {
+      // Each group is compared with each of them.
+      throw new InvalidRequestException("a listing has more than " + MAX_FILTERS + " filters");
+    }
+  }
+
+  private static void removeOffsets(OffsetFetchRequestData data) {
+    if (data.topics() != null) {
+      Repeats all = new Repeats();
+      data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
+    }
+    keepFirst(data.groups(), it -> it.groupId());
+    for (var group : data.groups()) {
+      if (group.topics() != null) {
+        Repeats all = new Repeats();
+        for (var topic : group.topics()) {
+          all.remove(topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
+        }
+      }
+    }
+  }
+
+  private <T> boolean remove(String topic, List<T> partitions, Function<T, Integer> number) {
+    Set<Integer> named = seen.computeIfAbsent(topic, name -> new HashSet<>());
+    return partitions.removeIf(it -> !named.add(number.apply(it)));
+  }
+
+  /** The keys are strings, because a hash set can order them when they collide. */
+  private static <T> void keepFirst(List<T> entries, Function<T, String> key) {
+    Set<String> named = new HashSet<>();
+    entries.removeIf(it -> !named.add(key.apply(it)));
+  }
+}

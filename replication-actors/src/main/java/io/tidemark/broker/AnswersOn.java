@@ -1,0 +1,89 @@
+package io.tidemark.broker;
+
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.GroupRequest;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.security.Caller;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A broker whose answers arrive on the thread of a port for clients. The work that follows an
+ * answer grows with the client's request, and must not delay replicas, coordinators or heartbeats.
+ *
+ * <p>Answers to writes and fetches stay on the replica's thread. Each causes constant work, and a
+ * change of threads for each partition would cost more than that.
+ *
+ * @param thread runs a task on the port's thread
+ */
+public record AnswersOn(Consumer<Runnable> thread, BrokerApi broker) implements BrokerApi {
+  private <T> Consumer<T> moved(Consumer<T> answer) {
+    return response -> thread.accept(() -> answer.accept(response));
+  }
+
+  @Override
+  public MetadataImage image() {
+    return broker.image();
+  }
+
+  @Override
+  public boolean allows(Caller caller, Access access) {
+    return broker.allows(caller, access);
+  }
+
+  @Override
+  public <A extends ReplicaResponse> void ask(
+      Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
+    boolean stays = request instanceof FetchRequest || request instanceof ProduceRequest;
+    broker.ask(caller, request, stays ? answer : moved(answer));
+  }
+
+  @Override
+  public void await(
+      Map<PartitionId, Long> beyond,
+      IsolationLevel isolation,
+      Duration limit,
+      Consumer<Optional<PartitionId>> ready) {
+    broker.await(beyond, isolation, limit, moved(ready));
+  }
+
+  @Override
+  public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
+    broker.group(caller, request, moved(answer));
+  }
+
+  @Override
+  public void control(
+      Caller caller, ControllerRequest request, Consumer<ControllerResponse> answer) {
+    broker.control(caller, request, moved(answer));
+  }
+
+  @Override
+  public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> answer) {
+    broker.describeTopic(caller, topic, moved(answer));
+  }
+
+  @Override
+  public void describeReplica(
+      Caller caller, PartitionId partition, Consumer<Optional<ReplicaMessage.Described>> answer) {
+    broker.describeReplica(caller, partition, moved(answer));
+  }
+
+  @Override
+  public void status(Consumer<BrokerStatus> answer) {
+    broker.status(moved(answer));
+  }
+}
