@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.record.ProducerIds;
 import io.tidemark.record.RecordBatch;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +21,8 @@ public final class ProducerStates {
   public static final int REMEMBERED = 5;
 
   /**
-   * Maximum number of producers. Beyond it, the one that has been inactive for longest is
-   * forgotten, unless a transaction needs it.
+   * Maximum number of producers. Beyond it, {@link ProducerIds#toForget} chooses among those that
+   * no transaction needs.
    */
   static final int MAX_PRODUCERS = 10_000;
 
@@ -143,7 +144,7 @@ public final class ProducerStates {
             baseOffset + batch.lastOffsetDelta());
     PMap<Long, List<Batch>> room = producers;
     if (known.isEmpty() && producers.size() >= MAX_PRODUCERS) {
-      room = room.minus(longestSilent());
+      room = room.minusAll(longestSilent());
     }
     return new ProducerStates(room.plus(batch.producerId(), List.of(next)), after);
   }
@@ -166,17 +167,10 @@ public final class ProducerStates {
     return with(transactions.truncateFromStart(startOffset));
   }
 
-  private long longestSilent() {
-    long silent = -1;
-    long lowest = Long.MAX_VALUE;
-    for (Map.Entry<Long, List<Batch>> producer : producers.entrySet()) {
-      long offset = producer.getValue().get(producer.getValue().size() - 1).lastOffset();
-      if (offset < lowest && !transactions.needs(producer.getKey())) {
-        lowest = offset;
-        silent = producer.getKey();
-      }
-    }
-    return silent;
+  private List<Long> longestSilent() {
+    return ProducerIds.toForget(
+        producers.keySet().stream().filter(id -> !transactions.needs(id)),
+        id -> producers.get(id).get(producers.get(id).size() - 1).lastOffset());
   }
 
   @Override

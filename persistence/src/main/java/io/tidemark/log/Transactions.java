@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.record.ProducerIds;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.TransactionMarker;
 import java.util.ArrayList;
@@ -136,11 +137,9 @@ public record Transactions(
     if (markers.size() < maxProducers || markers.containsKey(producerId)) {
       return markers;
     }
-    return markers.keySet().stream()
-        .filter(id -> !needs(id))
-        .min(Comparator.comparingLong(id -> markerOf(id).offset()))
-        .map(markers::minus)
-        .orElse(markers);
+    return markers.minusAll(
+        ProducerIds.toForget(
+            markers.keySet().stream().filter(id -> !needs(id)), id -> markerOf(id).offset()));
   }
 
   Transactions truncateFromEnd(long endOffset) {

@@ -85,6 +85,11 @@ public final class RecordBatch {
     return new RecordBatch(rest.slice(0, (int) size));
   }
 
+  /** The producer ID of the buffer's first batch, unchecked; −1 when it has no whole header. */
+  public static long producerIdIn(ByteBuffer batches) {
+    return batches.remaining() < HEADER_BYTES ? NO_PRODUCER_ID : batches.slice().getLong(PRODUCER_ID);
+  }
+
   public long baseOffset() {
     return bytes.getLong(BASE_OFFSET);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import io.tidemark.record.ProducerIds;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl.Operation;
@@ -43,10 +44,19 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
    *     next epoch
    * @param instance identifies repetitions of the request
    * @param owner describes the instance in the errors of those that it fences
+   * @param principal the number of the client's principal; the broker sets it
    */
-  record InitProducer(TransactionalProducer producer, int timeoutMs, UUID instance, String owner)
+  record InitProducer(TransactionalProducer producer, int timeoutMs, UUID instance, String owner, @OptionalField int principal)
       implements TransactionRequest {
     public static final int MAX_TIMEOUT_MS = 15 * 60_000;
+
+    public InitProducer(TransactionalProducer producer, int timeoutMs, UUID instance, String owner) {
+      this(producer, timeoutMs, instance, owner, ProducerIds.NO_PRINCIPAL);
+    }
+
+    public InitProducer by(int caller) {
+      return new InitProducer(producer, timeoutMs, instance, owner, caller);
+    }
 
     @Override
     public String transactionalId() {

@@ -1,5 +1,8 @@
 package io.tidemark.security;
 
+import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+import io.tidemark.record.ProducerIds;
 import io.tidemark.common.Acl;
 
 /**
@@ -26,6 +29,19 @@ public record Caller(Kind kind, String principal, String host) {
   /** A caller in another actor system. */
   public static Caller node(String host) {
     return new Caller(Kind.NODE, "", host);
+  }
+
+  /**
+   * The principal's number in its producer IDs and in the limits of coordinators. It is stored, so
+   * this function must never change.
+   */
+  public int number() {
+    if (kind != Kind.CLIENT || principal.equals("ANONYMOUS")) {
+      return ProducerIds.NO_PRINCIPAL;
+    }
+    CRC32C hash = new CRC32C();
+    hash.update(principal.getBytes(StandardCharsets.UTF_8));
+    return 1 + (int) (hash.getValue() % ProducerIds.MAX_PRINCIPAL);
   }
 
   /** The principal as ACLs and quotas name it. */

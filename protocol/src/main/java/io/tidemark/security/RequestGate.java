@@ -78,7 +78,13 @@ public final class RequestGate {
         && !allows(caller, produce.transaction().access())) {
       access = produce.transaction().access();
     }
-    pass(caller, access, request, answer, next);
+    if (request instanceof ProduceRequest produce && !ProducerOwners.mayWrite(caller, produce)) {
+      String reason = "the batch has the producer id of another principal than " + caller.user();
+      A refusal = request.refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, reason);
+      pass(caller, access, request, answer, counted -> counted.accept(refusal));
+    } else {
+      pass(caller, access, request, answer, next);
+    }
   }
 
   /** The same for a request to the controller. */
@@ -87,7 +93,7 @@ public final class RequestGate {
       ControllerRequest request,
       Consumer<ControllerResponse> answer,
       Consumer<Consumer<ControllerResponse>> next) {
-    pass(caller, request.access(), request, answer, next);
+    pass(caller, request.access(), request, it -> answer.accept(ProducerOwners.own(caller, it)), next);
   }
 
   /** The same for a request to a group's coordinator. */
@@ -181,7 +187,7 @@ public final class RequestGate {
     audit.denied(caller, access);
     return request.refused(
         access.denied(),
-        "'%.300s' is not authorized for: %.300s; add an ACL".formatted(caller.user(), access));
+        "'" + caller.user() + "' is not authorized for: " + access + "; add an ACL");
   }
 
   private Count countOf(String name) {

@@ -1,5 +1,12 @@
 package io.tidemark.security;
 
+import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
+import io.tidemark.protocol.ControllerRequest.InitProducerId;
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ProduceRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -87,6 +94,34 @@ class RequestGateTest {
     assertTrue(answers.get(1).toString().contains("alice"), answers::toString);
     assertTrue(answers.get(1).toString().contains("DESCRIBE GROUP 'billing'"), answers::toString);
     assertEquals(3, closed.counts().stream().mapToLong(RequestCount::errors).sum());
+  }
+
+  private static ProduceRequest produce(long producerId) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
+    batch.producer(producerId, (short) 0, 0).append(0, null, null, List.of());
+    return new ProduceRequest(ORDERS, Acks.ALL, batch.build(0, -1));
+  }
+
+  @Test
+  void a_client_writes_only_with_a_producer_id_of_its_own_principal() {
+    Caller other = new Caller(Caller.Kind.CLIENT, "mallory", "10.0.0.1");
+    gate.pass(
+        CLIENT,
+        new InitProducerId(),
+        answers::add,
+        answer -> answer.accept(new ProducerIdGiven(ErrorCode.NONE, 7)));
+    long id = ((ProducerIdGiven) answers.remove(0)).producerId();
+    List<Object> passed = new ArrayList<>();
+
+    gate.<ProduceResponse>pass(CLIENT, produce(id), answers::add, passed::add);
+    gate.<ProduceResponse>pass(other, produce(-1), answers::add, passed::add);
+    gate.<ProduceResponse>pass(other, produce(id), answers::add, this::neverCalled);
+    gate.<ProduceResponse>pass(other, produce(8), answers::add, this::neverCalled);
+
+    assertEquals(2, passed.size());
+    assertEquals(
+        List.of(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
+        answers.stream().map(Response::error).toList());
   }
 
   private void neverCalled(Object answer) {

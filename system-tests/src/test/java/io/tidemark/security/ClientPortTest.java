@@ -193,6 +193,21 @@ class ClientPortTest {
   }
 
   @Test
+  void a_transactional_id_passes_from_one_principal_to_another() {
+    createWithRecord("shared");
+    allowOnly(
+        Acl.allow(GUEST, WRITE, TOPIC, "shared"),
+        Acl.allow(GUEST, WRITE, Acl.Resource.TRANSACTIONAL_ID, "job"));
+
+    for (TidemarkClient client : List.of(guest, admin, node.client(), guest)) {
+      var settings = ProducerSettings.create(client, Serializer.string(), Serializer.string());
+      await(
+          Producer.create(settings.withTransactionalId("job"))
+              .transact(it -> it.send(new ProducerRecord<>("shared", "k", "v"))));
+    }
+  }
+
+  @Test
   void more_rules_than_fit_into_one_answer_are_listed() {
     List<Acl> all =
         IntStream.range(100, 250).mapToObj(i -> Acl.allow(GUEST, READ, TOPIC, "t" + i)).toList();

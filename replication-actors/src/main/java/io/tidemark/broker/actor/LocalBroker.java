@@ -1,5 +1,6 @@
 package io.tidemark.broker.actor;
 
+import io.tidemark.security.ProducerOwners;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -77,7 +78,7 @@ public final class LocalBroker implements BrokerApi {
   @Override
   public <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-    gate.pass(caller, request, guarded(answer), counted -> replicas.ask(request, counted));
+    gate.pass(caller, request, guarded(answer), counted -> replicas.ask(ProducerOwners.signed(caller, request), counted));
   }
 
   @Override

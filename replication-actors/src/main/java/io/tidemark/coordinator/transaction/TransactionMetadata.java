@@ -1,5 +1,6 @@
 package io.tidemark.coordinator.transaction;
 
+import io.tidemark.record.ProducerIds;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.transaction.TransactionRecord.Identity;
 import io.tidemark.coordinator.transaction.TransactionRecord.Owner;
@@ -80,8 +81,14 @@ final class TransactionMetadata {
   }
 
   void nextEpoch(LongSupplier producerIds) {
+    int principal = ProducerIds.principalOf(current.producerId());
     last = current;
-    current = isExhausted() ? new Identity(producerIds.getAsLong(), (short) 0) : current.next();
+    current = isExhausted() ? new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0) : current.next();
+  }
+
+  /** The rest of the ID and the epoch stay, so no identity is ever given twice. */
+  void handTo(int principal) {
+    current = new Identity(ProducerIds.of(principal, current.producerId()), current.epoch());
   }
 
   boolean isCurrent(TransactionalProducer producer) {

@@ -69,11 +69,11 @@ final class TransactionRules {
           init.timeoutMs(),
           InitProducer.MAX_TIMEOUT_MS);
     }
-    return isNew && store.all().size() >= MAX_IDS
+    return isNew && !store.shares().hasRoom(init.principal(), MAX_IDS - store.all().size())
         ? failed(
             ErrorCode.INVALID_REQUEST,
-            "the coordinator already has %d transactional ids; use the same ids after a restart",
-            MAX_IDS)
+            "the coordinator already has %d transactional ids of at most %d, and a principal gets half of the room that others leave; use the same ids after a restart",
+            store.all().size(), MAX_IDS)
         : null;
   }
 
@@ -101,6 +101,7 @@ final class TransactionRules {
       transaction.nextEpoch(producerIds);
       transaction.become(TransactionState.EMPTY);
     }
+    transaction.handTo(init.principal());
     if (takesOver) {
       String name = init.owner().substring(0, Math.min(init.owner().length(), MAX_OWNER_LENGTH));
       transaction.owner = new Owner(init.instance(), name, nowMs, init.timeoutMs());

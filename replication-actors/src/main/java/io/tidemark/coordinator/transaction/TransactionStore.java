@@ -1,5 +1,7 @@
 package io.tidemark.coordinator.transaction;
 
+import io.tidemark.record.ProducerIds;
+import io.tidemark.coordinator.Shares;
 import io.tidemark.coordinator.CoordinatorLog;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +22,7 @@ final class TransactionStore {
   private final Map<String, TransactionMetadata> busy = new TreeMap<>();
 
   private final Set<String> unwritten = new HashSet<>();
+  private final Shares shares = new Shares();
   private long checkedMs;
 
   TransactionStore(int epoch, CoordinatorLog<TransactionRecord> log) {
@@ -32,6 +35,7 @@ final class TransactionStore {
       put(new TransactionMetadata(changed));
     } else if (record instanceof TransactionRecord.Expired expired) {
       all.remove(expired.id());
+      shares.remove(expired.id());
       busy.remove(expired.id());
     } else if (!(record instanceof TransactionRecord.Confirmed)) {
       throw new IllegalArgumentException("unknown record " + record);
@@ -40,6 +44,10 @@ final class TransactionStore {
 
   Map<String, TransactionMetadata> all() {
     return all;
+  }
+
+  Shares shares() {
+    return shares;
   }
 
   List<TransactionMetadata> busy() {
@@ -54,6 +62,7 @@ final class TransactionStore {
 
   private void put(TransactionMetadata transaction) {
     all.put(transaction.id, transaction);
+    shares.put(transaction.id, ProducerIds.principalOf(transaction.current.producerId()));
     if (transaction.state().isIdle()) {
       busy.remove(transaction.id);
     } else {
@@ -95,6 +104,7 @@ final class TransactionStore {
     for (TransactionMetadata each : List.copyOf(all.values())) {
       if (each.state().isIdle() && wallClockMs - each.updatedMs >= EXPIRY_MS) {
         all.remove(each.id);
+        shares.remove(each.id);
         write(each.id);
       }
     }

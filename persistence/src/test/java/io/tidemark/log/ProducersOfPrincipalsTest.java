@@ -1,0 +1,35 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Compression;
+import io.tidemark.record.ProducerIds;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ProducersOfPrincipalsTest {
+  private static RecordBatch batchOf(int principal, long producer) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
+    batch.producer(ProducerIds.of(principal, producer), (short) 0, 0);
+    batch.append(0, null, null, List.of());
+    return RecordBatch.at(batch.build(0, -1), 0);
+  }
+
+  @Test
+  void a_principal_with_many_producers_displaces_only_its_own() {
+    RecordBatch victim = batchOf(1, 0);
+    ProducerStates states = ProducerStates.EMPTY.append(victim, 0, 0);
+
+    for (int i = 1; i < ProducerStates.MAX_PRODUCERS + 500; i++) {
+      states = states.append(batchOf(2, i), i, i);
+    }
+
+    assertInstanceOf(ProducerStates.Verdict.Duplicate.class, states.check(victim));
+    assertFalse(states.asMap().containsKey(ProducerIds.of(2, 1)));
+    assertTrue(states.asMap().size() <= ProducerStates.MAX_PRODUCERS);
+  }
+}

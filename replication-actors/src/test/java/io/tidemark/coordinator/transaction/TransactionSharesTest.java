@@ -1,0 +1,65 @@
+package io.tidemark.coordinator.transaction;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.TransactionRequest.InitProducer;
+import io.tidemark.protocol.TransactionResponse;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.record.ProducerIds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
+  private final List<TransactionRecord> records = new ArrayList<>();
+  private TransactionStore store = new TransactionStore(1, this);
+  private long nextId;
+
+  @Override
+  public void append(Supplier<TransactionRecord> record) {
+    records.add(record.get());
+  }
+
+  @Override
+  public <T extends Response> void ask(Request<T> request, Consumer<T> answer) {
+    throw new AssertionError("no transaction is open, but it asks " + request);
+  }
+
+  private TransactionResponse init(int principal, String id) {
+    var producer = new TransactionalProducer(id, -1, (short) -1, false);
+    var init = new InitProducer(producer, 1_000, new UUID(principal, nextId), "test", principal);
+    return new TransactionRules(1, store, new Markers(1, this, it -> {}), () -> nextId++)
+        .decide(init, store.all().get(id), 0);
+  }
+
+  @Test
+  void a_principal_gets_half_of_the_ids_also_after_a_fail_over() {
+    int taken = 0;
+    while (init(1, "greedy-" + taken).error() == ErrorCode.NONE) {
+      taken++;
+    }
+    store = new TransactionStore(2, this);
+    records.forEach(store::load);
+
+    assertEquals(50_000, taken);
+    assertEquals(ErrorCode.INVALID_REQUEST, init(1, "more").error());
+    assertEquals(ErrorCode.NONE, init(1, "greedy-0").error());
+    assertEquals(ErrorCode.NONE, init(2, "modest").error());
+  }
+
+  @Test
+  void the_producer_id_belongs_to_the_principal_that_took_the_transactional_id_last() {
+    for (int principal : List.of(5, 7, ProducerIds.NO_PRINCIPAL)) {
+      var given = (TransactionResponse.Accepted) init(principal, "job");
+
+      assertEquals(principal, ProducerIds.principalOf(given.producerId()));
+    }
+  }
+}
