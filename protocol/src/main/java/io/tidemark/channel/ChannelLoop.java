@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that waits for sockets and reads from them. It also runs the actors that receive the
+ * A thread that waits for sockets and reads from them. It can also run the actors that receive the
  * messages, as long as they are fast, see {@link Trampoline}.
  */
 final class ChannelLoop implements AutoCloseable {
@@ -42,6 +42,7 @@ final class ChannelLoop implements AutoCloseable {
 
   private final RateLimitedLogger errors =
       new RateLimitedLogger(LoggerFactory.getLogger(ChannelLoop.class));
+  private final boolean runsActors;
   private final Selector selector;
   private final Thread thread;
 
@@ -54,8 +55,10 @@ final class ChannelLoop implements AutoCloseable {
   /**
    * @param threads the actor system's thread factory, so that fatal errors are handled according to
    *     its settings
+   * @param runsActors false where a slow message would delay the actors that wait for this thread
    */
-  ChannelLoop(ThreadFactory threads, String name) throws IOException {
+  ChannelLoop(ThreadFactory threads, String name, boolean runsActors) throws IOException {
+    this.runsActors = runsActors;
     this.selector = Selector.open();
     this.thread = threads.newThread(this::run);
     schedule(TICK_NANOS, this::tick);
@@ -92,7 +95,11 @@ final class ChannelLoop implements AutoCloseable {
     while (!closed) {
       try {
         selector.select(1 + runTimers() / 1_000_000);
-        Trampoline.run(this::readyAll);
+        if (runsActors) {
+          Trampoline.run(this::readyAll);
+        } else {
+          readyAll();
+        }
       } catch (IOException | RuntimeException | Error e) {
         // Keep running, because this thread serves all connections.
         errors.warn(

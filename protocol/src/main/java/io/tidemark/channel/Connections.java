@@ -1,5 +1,7 @@
 package io.tidemark.channel;
 
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import akka.actor.Address;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
@@ -55,12 +57,16 @@ public final class Connections implements Extension {
         new Credentials(
             self.toString(), settings, settings.tls() ? new Certificates(classic) : null);
     this.greeter = newLoop("tidemark-greetings");
-    this.data = newLoop("tidemark-data");
+    this.data = newLoop("tidemark-data", true);
   }
 
   ChannelLoop newLoop(String name) {
+    return newLoop(name, false);
+  }
+
+  private ChannelLoop newLoop(String name, boolean runsActors) {
     try {
-      ChannelLoop loop = new ChannelLoop(classic.threadFactory(), name);
+      ChannelLoop loop = new ChannelLoop(classic.threadFactory(), name, runsActors);
       classic.registerOnTermination(loop::close);
       return loop;
     } catch (IOException e) {
@@ -150,15 +156,22 @@ public final class Connections implements Extension {
     return connection;
   }
 
-  /** Starts to answer the clients that connect to the listener. */
-  public void serveClients(Listener listener, ClientService service) {
+  /**
+   * Starts to answer the clients that connect to the listener. They get a thread of their own, so
+   * that their requests never delay the connections between nodes.
+   *
+   * @param services its argument runs a task on that thread
+   */
+  public void serveClients(Listener listener, Function<Executor, ClientService> services) {
     int frameBytes = ArterySettings.frameBytes(config);
     ClientMemory memory =
         new ClientMemory(Math.max(2L * frameBytes, Runtime.getRuntime().maxMemory() / 8));
+    ChannelLoop loop = newLoop("tidemark-clients");
+    ClientService service = services.apply(task -> loop.schedule(0, task));
     listener.accept(
         (connection, principal) -> {
           ClientConnection client = new ClientConnection(connection, principal, service, memory);
-          connection.open(data, client, frameBytes);
+          connection.open(loop, client, frameBytes);
           connection.closed().thenRun(client::progressed);
         });
   }

@@ -12,6 +12,8 @@ import io.tidemark.common.ErrorCode;
  */
 public record Access(Operation operation, Resource resource, String name) {
 
+  private static final int MAX_SHOWN_LENGTH = 250;
+
   /** Requests between nodes. */
   public static final Access CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
 
@@ -44,6 +46,8 @@ public record Access(Operation operation, Resource resource, String name) {
   /** A text for messages. */
   @Override
   public String toString() {
-    return "%s %s%s".formatted(operation, resource, name.isEmpty() ? "" : " '" + name + "'");
+    // A request can repeat a refusal for each of its entries, so it is short and cheap.
+    String shown = name.substring(0, Math.min(name.length(), MAX_SHOWN_LENGTH));
+    return operation + " " + resource + (name.isEmpty() ? "" : " '" + shown + "'");
   }
 }

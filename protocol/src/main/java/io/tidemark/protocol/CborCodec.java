@@ -1,5 +1,6 @@
 package io.tidemark.protocol;
 
+import java.nio.ByteBuffer;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -32,7 +33,7 @@ public final class CborCodec<T> {
    */
   public CborCodec(String kind, Class<T> type, Map<Class<?>, Class<?>> shapes) {
     CBORMapper.Builder mapper =
-        CBORMapper.builder()
+        CBORMapper.builder(PlainCbor.factory())
 
             // Half a surrogate pair in a client's string must not stop the writer of the log.
             .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
@@ -71,12 +72,13 @@ public final class CborCodec<T> {
     NewerVersionException.check(kind + " record", bytes[0], VERSION);
     T record;
     try {
+      PlainCbor.check(ByteBuffer.wrap(bytes, 1, bytes.length - 1));
       record = reader.readValue(bytes, 1, bytes.length - 1);
     } catch (InvalidTypeIdException e) {
       throw e.getTypeId() == null
           ? new IllegalArgumentException(notARecord(bytes), e)
           : NewerVersionException.ofKind(kind + " record", e.getTypeId());
-    } catch (IOException e) {
+    } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(notARecord(bytes), e);
     }
     if (record == null) { // a CBOR null

@@ -283,7 +283,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       String topic, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {
     public AlterTopicConfigs {
-      set = Map.copyOf(set);
+      set = SafeCopies.of(set);
       reset = List.copyOf(reset);
     }
 

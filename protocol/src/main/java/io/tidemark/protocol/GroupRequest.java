@@ -183,7 +183,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       implements GroupRequest {
     public SyncGroup {
       Objects.requireNonNull(memberId, "memberId");
-      assignments = Map.copyOf(assignments);
+      assignments = SafeCopies.of(assignments);
     }
   }
 

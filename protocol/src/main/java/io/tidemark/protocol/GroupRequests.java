@@ -42,7 +42,7 @@ public final class GroupRequests {
         ? null
         : request.refused(
             ErrorCode.INVALID_GROUP_ID,
-            "invalid group id '%s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
+            "invalid group id '%.300s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
   }
 
   /** Describes why the request is invalid; null for a valid one. */

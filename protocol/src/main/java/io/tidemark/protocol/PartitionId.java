@@ -9,8 +9,7 @@ import java.util.UUID;
  *     for a new topic
  * @param partition the partition's number, from 0
  */
-public record PartitionId(UUID topicId, int partition) {
-
+public record PartitionId(UUID topicId, int partition) implements Comparable<PartitionId> {
   public PartitionId {
     if (topicId == null || partition < 0) {
       throw new IllegalArgumentException(
@@ -20,6 +19,13 @@ public record PartitionId(UUID topicId, int partition) {
 
   /** The log of the controller quorum. */
   public static final PartitionId METADATA = new PartitionId(new UUID(0, 1), 0);
+
+  /** Hash maps need an order, or they take quadratic time for ids that a client lets collide. */
+  @Override
+  public int compareTo(PartitionId other) {
+    int byTopic = topicId.compareTo(other.topicId);
+    return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
+  }
 
   @Override
   public String toString() {

@@ -1,5 +1,6 @@
 package io.tidemark.wire;
 
+import io.tidemark.protocol.PlainCbor;
 import akka.actor.typed.ActorRef;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
@@ -68,7 +69,7 @@ public final class ClientMessages {
           new Kind<>(20, AskGroup.class, GroupAnswered.class, AskGroup::replyTo));
 
   private static final ObjectMapper MAPPER =
-      CBORMapper.builder()
+      CBORMapper.builder(PlainCbor.factory())
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .addMixIn(ActorRef.class, NoRef.class)
           .withConfigOverride(
@@ -120,6 +121,7 @@ public final class ClientMessages {
    * @throws IllegalArgumentException when the bytes are not such a message
    */
   public static <T> T read(Class<T> type, ByteBuffer in) {
+    PlainCbor.check(in);
     try {
       return MAPPER.readValue(in.array(), in.arrayOffset() + in.position(), in.remaining(), type);
     } catch (IOException e) {

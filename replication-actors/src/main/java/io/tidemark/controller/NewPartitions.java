@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import java.util.HashSet;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -79,7 +80,7 @@ public record NewPartitions(
     }
     for (List<Integer> replicas : assignment) {
       if (replicas.size() != replicationFactor
-          || Set.copyOf(replicas).size() < replicas.size()
+          || new HashSet<>(replicas).size() < replicas.size()
           || !brokers.keySet().containsAll(replicas)
           || replicas.stream().map(brokers::get).noneMatch(Broker::eligible)) {
         return refuse(

@@ -45,7 +45,7 @@ final class Reassignment {
     Set<Integer> known = changes.image().brokers().keySet();
     if (target.isEmpty()
         || target.stream().anyMatch(Objects::isNull)
-        || Set.copyOf(target).size() < target.size()
+        || new HashSet<>(target).size() < target.size()
         || !known.containsAll(target)) {
       return refuse(
           ErrorCode.INVALID_REPLICA_ASSIGNMENT,

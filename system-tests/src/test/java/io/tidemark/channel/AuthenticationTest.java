@@ -47,7 +47,7 @@ class AuthenticationTest {
 
   @BeforeAll
   static void start(@TempDir Path dir) throws Exception {
-    loop = new ChannelLoop(Thread::new, "test");
+    loop = new ChannelLoop(Thread::new, "test", false);
     CertificateAuthority authority = new CertificateAuthority();
     authority.issue(dir.resolve("node"), "CN=node", "127.0.0.1");
     authority.issue(dir.resolve("client"), "CN=alice", "127.0.0.2");

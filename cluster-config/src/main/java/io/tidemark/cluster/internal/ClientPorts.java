@@ -1,5 +1,9 @@
 package io.tidemark.cluster.internal;
 
+import io.tidemark.channel.ClientService;
+import io.tidemark.broker.AnswersOn;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import io.tidemark.broker.BrokerApi;
@@ -46,8 +50,11 @@ final class ClientPorts {
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
     Quotas quotas = new Quotas(config);
-    ClientRequests requests =
-        new ClientRequests(brokerId, broker, quotas, DataChannels.largestMessage(config));
+    int maxFetchBytes = DataChannels.largestMessage(config);
+    Function<Executor, ClientService> requests =
+        thread ->
+            new ClientRequests(
+                brokerId, new AnswersOn(thread::execute, broker), quotas, maxFetchBytes);
     ready.thenRun(() -> connections.serveClients(own, requests));
     kafka.ifPresent(it -> ready.thenRun(it.prepare(brokerId, broker, quotas)));
   }
