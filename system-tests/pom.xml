@@ -21,6 +21,19 @@
   </properties>
 
   <dependencies>
+    <!-- The fuzzer builds requests from its schemas. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>${kafka.protocol.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-tools</artifactId>
@@ -183,6 +196,22 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>jazzer</id>
+      <activation>
+        <property>
+          <name>tidemark.jazzer.seconds</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>com.code-intelligence</groupId>
+          <artifactId>jazzer</artifactId>
+          <version>0.30.0</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <profile>
       <!-- Each test with Kafka's clients runs up to seven processes, so these run one at a time.
            Tests that are chosen by name would run in both executions. -->

@@ -1,0 +1,108 @@
+package io.tidemark.fuzz;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.ClientMessages;
+import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.WireMessages;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Builds any request of the client port from the components of its record.
+ *
+ * @param leaf the record to choose where a component has a sealed type
+ */
+record ClientPortRequests(Mutation values, Class<?> leaf, ByteBuffer batches) {
+  /** The records that implement a sealed type, or the record itself. */
+  static List<Class<?>> leavesOf(Class<?> type) {
+    return type.isSealed()
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(it -> leavesOf(it).stream()).toList()
+        : List.of(type);
+  }
+
+  /** The bytes that open a connection without TLS and secrets. */
+  static byte[] greeting() {
+    ByteBuffer hello = ByteBuffer.allocate(27).put("tide\2".getBytes(UTF_8));
+    return frame(0, hello.putInt(6).put("client".getBytes(UTF_8)).clear());
+  }
+
+  byte[] frame(Class<?> type) {
+    Object request = record(type, "");
+    if (request instanceof BrokerMessage message) {
+      return call(ClientMessages.kindOf(message).code(), ClientMessages.write(message));
+    }
+    var ask = new ReplicaMessage.Ask(1, (ReplicaRequest<?>) request, null);
+    ByteBuffer body = ByteBuffer.allocate(100_000 + WireMessages.tailOf(ask).remaining());
+    WireMessages.writeHead(ask, body, ClientMessages.NO_REFS);
+    return call(WireMessages.kindOf(ask), body.put(WireMessages.tailOf(ask)).flip());
+  }
+
+  static byte[] call(int kind, ByteBuffer body) {
+    return frame(kind, ByteBuffer.allocate(4 + body.remaining()).putInt(1).put(body).flip());
+  }
+
+  private static byte[] frame(int kind, ByteBuffer body) {
+    int length = 1 + body.remaining();
+    return ByteBuffer.allocate(4 + length).putInt(length).put((byte) kind).put(body).array();
+  }
+
+  /**
+   * @throws IllegalArgumentException when the record's constructor rejects the values
+   */
+  Object record(Class<?> type, String path) {
+    RecordComponent[] parts = type.getRecordComponents();
+    Object[] arguments =
+        Stream.of(parts).map(it -> value(it.getGenericType(), path + "/" + it.getName())).toArray();
+    try {
+      return type.getConstructor(Stream.of(parts).map(it -> it.getType()).toArray(Class<?>[]::new))
+          .newInstance(arguments);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
+  private Object value(Type generic, String path) {
+    if (generic instanceof ParameterizedType of) {
+      Type[] arguments = of.getActualTypeArguments();
+      if (of.getRawType() == Map.class) {
+        Map<Object, Object> map = new HashMap<>();
+        values.list(path, () -> map.put(value(arguments[0], path), value(arguments[1], path + "=")));
+        return map;
+      }
+      // Otherwise it is an actor's ref, which this port does not send.
+      return of.getRawType() == List.class
+          ? values.list(path, () -> value(arguments[0], path + "[]"))
+          : null;
+    }
+    Class<?> type = (Class<?>) generic;
+    if (type == ByteBuffer.class) {
+      return path.endsWith("batches") ? batches.duplicate() : ByteBuffer.allocate(1);
+    } else if (type.isEnum()) {
+      return type.getEnumConstants()[type.getEnumConstants().length - 1];
+    } else if (type.isSealed()) {
+      return record(type.isAssignableFrom(leaf) ? leaf : leavesOf(type).get(0), path);
+    } else if (type.isRecord()) {
+      boolean isOptional = path.equals("/transaction");
+      return isOptional ? null : record(type, path);
+    }
+    return switch (type.getSimpleName()) {
+      case "boolean" -> values.flag();
+      case "byte" -> values.code(path);
+      case "short" -> (short) 0;
+      case "int", "Integer" -> values.number(path);
+      case "long", "Long" -> values.longNumber(path);
+      case "UUID" -> values.id();
+      case "String" -> values.text(path);
+      default -> throw new IllegalStateException("no value for " + type + " at " + path);
+    };
+  }
+}

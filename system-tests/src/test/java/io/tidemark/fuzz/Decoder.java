@@ -1,0 +1,139 @@
+package io.tidemark.fuzz;
+
+import com.sun.management.ThreadMXBean;
+import io.tidemark.coordinator.group.GroupRecordCodec;
+import io.tidemark.coordinator.transaction.TransactionRecord;
+import io.tidemark.inspect.StorageInspection;
+import io.tidemark.log.LogSerializer;
+import io.tidemark.metadata.MetadataRecordCodec;
+import io.tidemark.record.CorruptRecordException;
+import io.tidemark.record.NewerVersionException;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.record.RecordReader;
+import io.tidemark.record.RecordTooLargeException;
+import io.tidemark.wire.ClientMessages;
+import io.tidemark.wire.WireMessages;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/**
+ * The decoders of wire and disk formats. Each must read any bytes in little memory, or reject them
+ * with an exception that its callers expect. The first byte of an input chooses the decoder.
+ */
+public enum Decoder {
+  BATCH(Decoder::batch),
+  DATA_MESSAGE(Decoder::dataMessage),
+  CLIENT_MESSAGE(Decoder::clientMessage),
+  METADATA_RECORD(MetadataRecordCodec::decode),
+  GROUP_RECORD(GroupRecordCodec::decode),
+  TRANSACTION_RECORD(TransactionRecord.CODEC::decode),
+  LOG_EVENT(bytes -> LogSerializer.read(ByteBuffer.wrap(bytes), "E")),
+  LOG_STATE(bytes -> LogSerializer.read(ByteBuffer.wrap(bytes), "S")),
+  STORAGE_FILE(Decoder::storageFile);
+
+  private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+  /** It includes the classes that the first input loads. */
+  private static final long CONSTANT_BYTES = 64 << 20;
+
+  private static final long BYTES_PER_BYTE = 1_024;
+
+  private interface Reader {
+    void read(byte[] bytes) throws IOException;
+  }
+
+  private final Reader reader;
+
+  Decoder(Reader reader) {
+    this.reader = reader;
+  }
+
+  /** Jazzer calls it. */
+  public static void fuzzerTestOneInput(byte[] input) throws IOException {
+    if (input.length < 2) {
+      return;
+    }
+    Decoder decoder = values()[(input[0] & 0xff) % values().length];
+    long before = THREADS.getCurrentThreadAllocatedBytes();
+    try {
+      decoder.reader.read(Arrays.copyOfRange(input, 1, input.length));
+    } catch (IllegalArgumentException
+        | CorruptRecordException
+        | RecordTooLargeException rejected) {
+      if (rejected.getMessage() == null) {
+        throw new AssertionError(decoder + " gives no reason", rejected);
+      }
+    }
+    long bytes = THREADS.getCurrentThreadAllocatedBytes() - before;
+    if (bytes > CONSTANT_BYTES + BYTES_PER_BYTE * input.length) {
+      throw new AssertionError("%s took %d bytes for %d".formatted(decoder, bytes, input.length));
+    }
+  }
+
+  byte[] input(ByteBuffer bytes) {
+    return ByteBuffer.allocate(1 + bytes.remaining())
+        .put((byte) ordinal())
+        .put(bytes.duplicate())
+        .array();
+  }
+
+  private static void batch(byte[] bytes) {
+    ByteBuffer buffer = ByteBuffer.wrap(bytes);
+    if (bytes.length >= RecordBatch.HEADER_BYTES) {
+      // No fuzzer guesses a checksum.
+      CompressedBatches.sealed(buffer);
+    }
+    for (RecordBatch accepted : RecordBatches.validateProduced(buffer, 1 << 20)) {
+      try {
+        for (RecordReader records = accepted.reader(); records.next(); ) {
+          records.offset();
+        }
+        RecordReader first = accepted.reader();
+        first.next();
+        first.record();
+      } catch (RuntimeException e) {
+        throw new AssertionError("a reader fails on a batch that a producer may write", e);
+      }
+    }
+  }
+
+  private static void dataMessage(byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    try {
+      WireMessages.read(in.get(), in, ClientMessages.NO_REFS);
+    } catch (BufferUnderflowException e) {
+      throw new IllegalArgumentException("the message ends too early", e);
+    }
+  }
+
+  private static void clientMessage(byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    ClientMessages.Kind<?, ?> kind = ClientMessages.kindOf((byte) (in.get() & 0x7f));
+    Class<?> type = bytes[0] < 0 ? kind.answer() : kind.request();
+    ClientMessages.read(type, in);
+  }
+
+  /** Replaces one file of a storage directory, and reads the directory as {@code log verify} does. */
+  private static void storageFile(byte[] bytes) throws IOException {
+    Path file = SampleStorage.FILES.get((bytes[0] & 0xff) % SampleStorage.FILES.size());
+    byte[] original = Files.readAllBytes(file);
+    Files.write(file, Arrays.copyOfRange(bytes, 1, bytes.length));
+    try {
+      StorageInspection storage = StorageInspection.open(SampleStorage.DIRECTORY);
+      storage.damagedWriteAhead();
+      for (String id : storage.persistenceIds()) {
+        storage.inspect(id, new StorageInspection.Listener() {});
+      }
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    } finally {
+      Files.write(file, original);
+    }
+  }
+}
