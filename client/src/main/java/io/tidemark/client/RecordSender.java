@@ -9,6 +9,7 @@ import io.tidemark.client.internal.RecordParts;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.record.RecordReader;
 import io.tidemark.serialization.RecordPart;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +125,16 @@ final class RecordSender<K, V> {
   private OutgoingRecord serialized(ProducerRecord<K, V> record, SendCallback callback) {
     String topic = record.topic();
     int partition = record.partition();
+    if (record.headers().size() > RecordReader.MAX_HEADERS) {
+      // The leader would reject the other records of its batch, too.
+      throw new ProducerException(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          topic,
+          partition,
+          false,
+          "the record has %d headers; allowed: %d"
+              .formatted(record.headers().size(), RecordReader.MAX_HEADERS));
+    }
     return new OutgoingRecord(
         partition,
         record.timestamp(),

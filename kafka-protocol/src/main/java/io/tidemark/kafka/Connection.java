@@ -1,6 +1,5 @@
 package io.tidemark.kafka;
 
-import org.apache.kafka.common.network.NetworkReceive;
 import io.tidemark.kafka.common.Exchange;
 import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
@@ -12,6 +11,7 @@ import java.util.Deque;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import org.apache.kafka.common.network.NetworkReceive;
 
 /** A client's connection: its requests in the order of their arrival. For the loop's thread. */
 final class Connection implements ClientMemory.Holder {

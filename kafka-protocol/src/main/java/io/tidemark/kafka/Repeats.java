@@ -49,7 +49,8 @@ final class Repeats {
       removeOffsets(data);
     } else if (request instanceof OffsetForLeaderEpochRequestData data) {
       Repeats all = new Repeats();
-      data.topics().forEach(topic -> all.remove(topic.topic(), topic.partitions(), it -> it.partition()));
+      data.topics()
+          .forEach(topic -> all.remove(topic.topic(), topic.partitions(), it -> it.partition()));
     } else if (request instanceof DescribeProducersRequestData data) {
       Repeats all = new Repeats();
       data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));

@@ -1,7 +1,6 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.AnswersOn;
-import java.util.concurrent.Executor;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.admin.AclRequests;
 import io.tidemark.kafka.common.Client;
@@ -27,6 +26,7 @@ import io.tidemark.security.Caller;
 import io.tidemark.security.RateLimitedLogger;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;

@@ -1,8 +1,5 @@
 package io.tidemark.management;
 
-import io.tidemark.settings.SettingsReader;
-import io.tidemark.management.http.DashboardRoutes.Rights;
-import io.tidemark.management.http.Login;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -12,8 +9,11 @@ import akka.management.javadsl.ManagementRouteProvider;
 import akka.management.javadsl.ManagementRouteProviderSettings;
 import com.typesafe.config.Config;
 import io.tidemark.management.http.DashboardRoutes;
+import io.tidemark.management.http.DashboardRoutes.Rights;
+import io.tidemark.management.http.Login;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.security.Caller;
+import io.tidemark.settings.SettingsReader;
 import java.util.regex.Pattern;
 
 /**

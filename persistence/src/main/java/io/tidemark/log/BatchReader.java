@@ -1,8 +1,8 @@
 package io.tidemark.log;
 
 import io.tidemark.record.FileRegion;
-import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -188,7 +188,7 @@ public final class BatchReader {
   }
 
   private static Found firstIn(RecordBatch batch, long timestamp, long from, long limit) {
-    for (Record record : batch.records()) {
+    for (RecordReader record = batch.reader(); record.next(); ) {
       boolean served = record.offset() >= from && record.offset() < limit;
       if (served && record.timestamp() >= timestamp) {
         return new Found(record.offset(), record.timestamp());

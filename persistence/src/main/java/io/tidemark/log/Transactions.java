@@ -4,7 +4,6 @@ import io.tidemark.record.ProducerIds;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.TransactionMarker;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.pcollections.HashTreePMap;

@@ -76,8 +76,14 @@ enum CompressionCodec {
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      try (InputStream in = new LZ4FrameInputStream(new BufferInput(payload))) {
-        return readAll(in, payload.remaining(), maxBytes);
+      // Kafka's clients read only one frame, and each would need buffers of its own.
+      InputStream frames = new BufferInput(payload);
+      try (InputStream in = new LZ4FrameInputStream(frames, true)) {
+        ByteBuffer records = readAll(in, payload.remaining(), maxBytes);
+        if (frames.available() > 0) {
+          throw new IOException(frames.available() + " bytes follow the frame");
+        }
+        return records;
       } catch (CorruptRecordException e) {
         throw e;
       } catch (IOException | RuntimeException e) {
@@ -175,9 +181,7 @@ enum CompressionCodec {
           break;
         }
         if (size == maxBytes) {
-          throw new CorruptRecordException(
-              "%d compressed bytes decompress to more than the limit of %d"
-                  .formatted(packedBytes, maxBytes));
+          throw new DecompressionLimitException(packedBytes, maxBytes);
         }
         bytes = Arrays.copyOf(bytes, (int) Math.min(bytes.length * 2L, maxBytes));
         bytes[size++] = (byte) beyond;

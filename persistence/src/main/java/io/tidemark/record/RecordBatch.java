@@ -87,7 +87,15 @@ public final class RecordBatch {
 
   /** The producer ID of the buffer's first batch, unchecked; −1 when it has no whole header. */
   public static long producerIdIn(ByteBuffer batches) {
-    return batches.remaining() < HEADER_BYTES ? NO_PRODUCER_ID : batches.slice().getLong(PRODUCER_ID);
+    return batches.remaining() < HEADER_BYTES
+        ? NO_PRODUCER_ID
+        : batches.slice().getLong(PRODUCER_ID);
+  }
+
+  /** Returns whether the buffer begins with the header of a compressed batch, unchecked. */
+  public static boolean isCompressedIn(ByteBuffer batches) {
+    return batches.remaining() >= HEADER_BYTES
+        && (batches.slice().getShort(ATTRIBUTES) & BatchLayout.COMPRESSION_MASK) != 0;
   }
 
   public long baseOffset() {

@@ -3,9 +3,13 @@ package io.tidemark.record;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /** Sequences of whole batches, as sent over the network and as stored. */
 public final class RecordBatches {
+  private static final int MAX_RATIO = 64;
+  private static final int MAX_BYTES_BY_RATIO = 16 << 20;
+
   private RecordBatches() {}
 
   /**
@@ -72,11 +76,22 @@ public final class RecordBatches {
    * its records, or flags that only a broker sets, is returned as a corrected copy.
    *
    * @param maxRecordBatchBytes the topic's maximum batch size in bytes
-   * @throws RecordTooLargeException if a batch is larger
+   * @throws RecordTooLargeException if a batch is larger, its records exceed {@link
+   *     #maxDecompressedBytes}, or one has more than {@link RecordReader#MAX_HEADERS} headers
    * @throws CorruptRecordException if a producer must not send such a batch; with INVALID_RECORD if
    *     its checksum is right
    */
   public static List<RecordBatch> validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
+    return validateProduced(batches, maxRecordBatchBytes, bytes -> {});
+  }
+
+  /**
+   * The same for a caller that limits its work.
+   *
+   * @param decompressed gets the size of each batch's records
+   */
+  public static List<RecordBatch> validateProduced(
+      ByteBuffer batches, int maxRecordBatchBytes, IntConsumer decompressed) {
     List<RecordBatch> produced = list(batches);
     if (produced.isEmpty()) {
       throw new CorruptRecordException("the request has no batches");
@@ -92,12 +107,29 @@ public final class RecordBatches {
         batch.validate();
         checkProducedHeader(batch);
         RecordBatch plain = batch.withCreateTime(batch.maxTimestamp());
-        produced.set(i, plain.withCreateTime(checkProducedRecords(plain)));
+        RecordReader reader =
+            plain.reader(maxDecompressedBytes(batch.sizeInBytes(), maxRecordBatchBytes));
+        decompressed.accept(reader.bytes());
+        produced.set(i, plain.withCreateTime(checkProducedRecords(plain, reader)));
       } catch (CorruptRecordException e) {
+        if (e.getCause() instanceof DecompressionLimitException limit) {
+          throw new RecordTooLargeException(limit.getMessage());
+        }
         throw batch.checksumMatches() ? e.asInvalid() : e;
       }
     }
     return produced;
+  }
+
+  /**
+   * The most that a produced batch may have after decompression. A batch that would be accepted
+   * without compression is always accepted with it.
+   */
+  public static int maxDecompressedBytes(int batchBytes, int maxRecordBatchBytes) {
+    long byRatio = Math.min((long) MAX_RATIO * batchBytes, MAX_BYTES_BY_RATIO);
+    return (int)
+        Math.min(
+            Math.max(byRatio, maxRecordBatchBytes), RecordBatch.DEFAULT_MAX_DECOMPRESSED_BYTES);
   }
 
   private static void checkProducedHeader(RecordBatch batch) {
@@ -120,13 +152,17 @@ public final class RecordBatches {
   }
 
   /** Returns the largest timestamp of the records. */
-  private static long checkProducedRecords(RecordBatch batch) {
-    RecordReader reader = batch.reader();
+  private static long checkProducedRecords(RecordBatch batch, RecordReader reader) {
     long maxTimestamp = Long.MIN_VALUE;
     for (int expected = 0; reader.next(); expected++) {
       if (reader.offsetDelta() != expected) {
         throw batch.corrupt(
             "record %d has the wrong offset delta %d".formatted(expected, reader.offsetDelta()));
+      }
+      if (reader.headerCount() > RecordReader.MAX_HEADERS) {
+        throw new RecordTooLargeException(
+            "record %d has %d headers, but the limit is %d"
+                .formatted(expected, reader.headerCount(), RecordReader.MAX_HEADERS));
       }
       maxTimestamp = Math.max(maxTimestamp, reader.timestamp());
     }

@@ -15,6 +15,9 @@ import java.util.List;
  * object.
  */
 public final class RecordReader {
+  /** Of a record that a producer writes. A header of 2 bytes takes about 100 in a reader's heap. */
+  public static final int MAX_HEADERS = 1_000;
+
   private static final int ABSENT = -1;
 
   private final ByteBuffer payload;
@@ -101,6 +104,15 @@ public final class RecordReader {
   /** Offset of the current record, relative to the batch's base offset. */
   int offsetDelta() {
     return offsetDelta;
+  }
+
+  int headerCount() {
+    return headerCount;
+  }
+
+  /** The size of all records, after decompression. */
+  int bytes() {
+    return end;
   }
 
   /** The current record. */

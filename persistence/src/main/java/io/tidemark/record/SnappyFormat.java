@@ -67,9 +67,7 @@ final class SnappyFormat {
                 .formatted(length, unpacked));
       }
       if (unpacked > maxBytes - size) {
-        throw new CorruptRecordException(
-            "%d compressed bytes decompress to more than the limit of %d"
-                .formatted(packed.length, maxBytes));
+        throw new DecompressionLimitException(packed.length, maxBytes);
       }
       if (target != null) {
         Snappy.uncompress(packed, in.position(), length, target, size);

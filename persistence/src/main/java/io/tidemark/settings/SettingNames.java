@@ -31,7 +31,8 @@ public final class SettingNames {
           new Plugins(
               "tidemark\\.(journal\\.(\"[^\"]*\"|[^.\"]+)|journal-plugin)\\.",
               List.of("tidemark.journal.quorum.", "akka.persistence.journal-plugin-fallback.")),
-          new Plugins("tidemark\\.dispatcher\\.", List.of("akka.actor.default-dispatcher.")),
+          new Plugins(
+              "tidemark\\.(client-)?dispatcher\\.", List.of("akka.actor.default-dispatcher.")),
           new Plugins(
               "tidemark\\.(log-)?snapshot-store\\.",
               List.of(

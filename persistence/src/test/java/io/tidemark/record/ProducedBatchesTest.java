@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
+import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.ReadOnlyBufferException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -132,6 +134,39 @@ class ProducedBatchesTest {
     assertEquals(2, value.position());
     RecordBatch batch = RecordBatch.at(builder.build(0, -1), 0);
     assertEquals(Batches.bytes("value"), batch.records().get(0).value());
+  }
+
+  private static ByteBuffer record(Compression compression, int valueBytes, int headers) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(compression, 16);
+    builder.append(
+        0,
+        null,
+        ByteBuffer.allocate(valueBytes),
+        Collections.nCopies(headers, new Header("", null)));
+    return builder.build(0, -1);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_record_has_at_most_a_thousand_headers(Compression compression) {
+    RecordBatches.validateProduced(record(compression, 0, 1_000), 1 << 20);
+
+    assertThrows(
+        RecordTooLargeException.class,
+        () -> RecordBatches.validateProduced(record(compression, 0, 1_001), 1 << 20));
+  }
+
+  @Test
+  void a_batch_may_grow_to_the_limit_of_its_topic_or_to_64_times_its_size() {
+    RecordBatches.validateProduced(record(Compression.ZSTD, 1_000_000, 0), 1 << 20);
+    RecordBatches.validateProduced(record(Compression.SNAPPY, 10_000_000, 0), 1 << 20);
+
+    assertThrows(
+        RecordTooLargeException.class,
+        () -> RecordBatches.validateProduced(record(Compression.ZSTD, 2_000_000, 0), 1 << 20));
+    assertThrows(
+        RecordTooLargeException.class,
+        () -> RecordBatches.validateProduced(record(Compression.SNAPPY, 17 << 20, 0), 1 << 20));
   }
 
   private static void assertRefused(String reason, ByteBuffer batches) {

@@ -20,7 +20,9 @@ public final class PlainCbor {
 
   private PlainCbor() {}
 
-  /** Its parsers keep a sender's field names out of the JVM's table of strings: they may collide. */
+  /**
+   * Its parsers keep a sender's field names out of the JVM's table of strings: they may collide.
+   */
   public static CBORFactory factory() {
     return CBORFactory.builder().disable(JsonFactory.Feature.INTERN_FIELD_NAMES).build();
   }
@@ -45,7 +47,8 @@ public final class PlainCbor {
       } else if (type == BYTES || type == TEXT) {
         if (argument < 0 || argument > cbor.limit() - at) {
           throw new IllegalArgumentException(
-              "CBOR declares %d bytes, but only %d are left".formatted(argument, cbor.limit() - at));
+              "CBOR declares %d bytes, but only %d are left"
+                  .formatted(argument, cbor.limit() - at));
         }
         at += (int) argument;
       }

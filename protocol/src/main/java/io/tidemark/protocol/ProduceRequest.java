@@ -13,14 +13,27 @@ import java.nio.ByteBuffer;
  * @param acks the condition for the answer
  * @param batches whole v2 batches with base offset 0; the leader copies them
  * @param transaction the producer of a transactional batch; null otherwise
+ * @param checked whether a port of the leader's process has validated the batch. It is not part of
+ *     the wire format
  */
 public record ProduceRequest(
     PartitionId partition,
     int leaderEpoch,
     Acks acks,
     ByteBuffer batches,
-    TransactionalProducer transaction)
+    TransactionalProducer transaction,
+    boolean checked)
     implements ReplicaRequest<ProduceResponse> {
+
+  public ProduceRequest(
+      PartitionId partition,
+      int leaderEpoch,
+      Acks acks,
+      ByteBuffer batches,
+      TransactionalProducer transaction) {
+    this(partition, leaderEpoch, acks, batches, transaction, false);
+  }
+
   /** A request outside of transactions. */
   public ProduceRequest(PartitionId partition, int leaderEpoch, Acks acks, ByteBuffer batches) {
     this(partition, leaderEpoch, acks, batches, null);
@@ -29,6 +42,10 @@ public record ProduceRequest(
   /** A request for any epoch. */
   public ProduceRequest(PartitionId partition, Acks acks, ByteBuffer batches) {
     this(partition, -1, acks, batches);
+  }
+
+  public ProduceRequest withChecked(ByteBuffer batch) {
+    return new ProduceRequest(partition, leaderEpoch, acks, batch, transaction, true);
   }
 
   public ProduceRequest withBatches(ByteBuffer others) {

@@ -1,10 +1,10 @@
 package io.tidemark.protocol;
 
-import io.tidemark.record.ProducerIds;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.record.ProducerIds;
 import java.util.List;
 import java.util.UUID;
 
@@ -46,11 +46,17 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
    * @param owner describes the instance in the errors of those that it fences
    * @param principal the number of the client's principal; the broker sets it
    */
-  record InitProducer(TransactionalProducer producer, int timeoutMs, UUID instance, String owner, @OptionalField int principal)
+  record InitProducer(
+      TransactionalProducer producer,
+      int timeoutMs,
+      UUID instance,
+      String owner,
+      @OptionalField int principal)
       implements TransactionRequest {
     public static final int MAX_TIMEOUT_MS = 15 * 60_000;
 
-    public InitProducer(TransactionalProducer producer, int timeoutMs, UUID instance, String owner) {
+    public InitProducer(
+        TransactionalProducer producer, int timeoutMs, UUID instance, String owner) {
       this(producer, timeoutMs, instance, owner, ProducerIds.NO_PRINCIPAL);
     }
 

@@ -1,9 +1,9 @@
 package io.tidemark.security;
 
+import io.tidemark.common.Acl;
+import io.tidemark.record.ProducerIds;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
-import io.tidemark.record.ProducerIds;
-import io.tidemark.common.Acl;
 
 /**
  * The sender of a request.

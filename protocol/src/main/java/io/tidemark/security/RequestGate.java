@@ -93,7 +93,12 @@ public final class RequestGate {
       ControllerRequest request,
       Consumer<ControllerResponse> answer,
       Consumer<Consumer<ControllerResponse>> next) {
-    pass(caller, request.access(), request, it -> answer.accept(ProducerOwners.own(caller, it)), next);
+    pass(
+        caller,
+        request.access(),
+        request,
+        it -> answer.accept(ProducerOwners.own(caller, it)),
+        next);
   }
 
   /** The same for a request to a group's coordinator. */

@@ -1,6 +1,5 @@
 package io.tidemark.wire;
 
-import io.tidemark.protocol.PlainCbor;
 import akka.actor.typed.ActorRef;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
@@ -11,6 +10,7 @@ import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.deser.std.NullifyingDeserializer;
 import com.fasterxml.jackson.databind.ser.std.NullSerializer;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.protocol.PlainCbor;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.DescribeReplica;

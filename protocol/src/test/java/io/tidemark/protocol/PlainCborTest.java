@@ -13,7 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PlainCborTest {
   @ParameterizedTest
-  @ValueSource(strings = {"d901008263616263d81900", "81c24101", "815a7ffffff0", "7bffffffffffffffff"})
+  @ValueSource(
+      strings = {"d901008263616263d81900", "81c24101", "815a7ffffff0", "7bffffffffffffffff"})
   void references_huge_numbers_and_false_lengths_are_refused(String hex) {
     ByteBuffer cbor = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 

@@ -1,19 +1,16 @@
 package io.tidemark.security;
 
-import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
-import io.tidemark.protocol.ControllerRequest.InitProducerId;
-import io.tidemark.common.Acks;
-import io.tidemark.common.Compression;
-import io.tidemark.record.RecordBatchBuilder;
-import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.protocol.ProduceRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acks;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest.AddVoter;
+import io.tidemark.protocol.ControllerRequest.InitProducerId;
+import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
@@ -21,7 +18,10 @@ import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsRequest.Position;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.Response;
+import io.tidemark.record.RecordBatchBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

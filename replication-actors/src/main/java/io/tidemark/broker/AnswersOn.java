@@ -10,6 +10,7 @@ import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.security.Caller;
@@ -47,8 +48,12 @@ public record AnswersOn(Consumer<Runnable> thread, BrokerApi broker) implements 
   @Override
   public <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-    boolean stays = request instanceof FetchRequest || request instanceof ProduceRequest;
-    broker.ask(caller, request, stays ? answer : moved(answer));
+    broker.ask(caller, request, request instanceof FetchRequest ? answer : moved(answer));
+  }
+
+  @Override
+  public int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
+    return broker.produce(caller, request, answer);
   }
 
   @Override

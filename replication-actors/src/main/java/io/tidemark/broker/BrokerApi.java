@@ -8,6 +8,8 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.security.Caller;
@@ -40,6 +42,17 @@ public interface BrokerApi {
    */
   <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer);
+
+  /**
+   * Like {@link #ask}, for the ports of clients. It decompresses and checks the batch on the
+   * caller's thread, so that no replica has to.
+   *
+   * @return how many bytes it has decompressed
+   */
+  default int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
+    ask(caller, request, answer);
+    return 0;
+  }
 
   /**
    * Waits until one of this broker's replicas has more records to read. Use it for fetches from

@@ -1,6 +1,5 @@
 package io.tidemark.controller;
 
-import java.util.HashSet;
 import static io.tidemark.controller.Refusal.refuse;
 
 import io.tidemark.common.ErrorCode;
@@ -10,9 +9,9 @@ import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 
 /**

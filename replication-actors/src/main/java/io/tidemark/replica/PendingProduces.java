@@ -10,10 +10,7 @@ import io.tidemark.log.ProducerStates.Verdict;
 import io.tidemark.metadata.TimestampRules;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
-import io.tidemark.record.RecordTooLargeException;
 import io.tidemark.replication.LeaderCore;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.PendingBatches;
@@ -22,7 +19,6 @@ import io.tidemark.replication.Step;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
-import java.util.List;
 
 /**
  * A leader's writes. They are validated and collected while the disk is busy, then get their
@@ -70,8 +66,9 @@ final class PendingProduces {
   Write validate(ReplicaInput.Asked ask, ProduceRequest request, Step step) {
     long token = ask.token();
     TopicRules topic = isr.view().topic();
-    if (ask.internal() && request.batches().remaining() <= topic.maxBatchBytes()) {
-      // A coordinator of this process has just built the batch.
+    boolean isTrusted = ask.internal() || (request.checked() && !topic.internal());
+    if (isTrusted && request.batches().remaining() <= topic.maxBatchBytes()) {
+      // A coordinator of this process has just built the batch, or a port has checked it.
       return new Write(
           ask, request, RecordBatch.at(request.batches(), request.batches().position()));
     }
@@ -83,24 +80,11 @@ final class PendingProduces {
           step);
       return null;
     }
-    try {
-      List<RecordBatch> batches =
-          RecordBatches.validateProduced(request.batches(), topic.maxBatchBytes());
-      if (batches.size() == 1) {
-        return new Write(ask, request, batches.get(0));
-      }
-      fail(
-          token,
-          ErrorCode.INVALID_REQUEST,
-          batches.size() + " batches, but a produce request must have exactly 1",
-          step);
-    } catch (RecordTooLargeException e) {
-      String remedy =
-          "; raise the topic's max-message-bytes, or Akka's frame size if that is lower";
-      fail(token, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage() + remedy, step);
-    } catch (CorruptRecordException e) {
-      fail(token, e.error(), e.getMessage(), step);
+    ProduceCheck check = ProduceCheck.of(request.batches(), topic);
+    if (check.batch() != null) {
+      return new Write(ask, request, check.batch());
     }
+    fail(token, check.error(), check.reason(), step);
     return null;
   }
 

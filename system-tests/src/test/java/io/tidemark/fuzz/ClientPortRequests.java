@@ -75,7 +75,8 @@ record ClientPortRequests(Mutation values, Class<?> leaf, ByteBuffer batches) {
       Type[] arguments = of.getActualTypeArguments();
       if (of.getRawType() == Map.class) {
         Map<Object, Object> map = new HashMap<>();
-        values.list(path, () -> map.put(value(arguments[0], path), value(arguments[1], path + "=")));
+        values.list(
+            path, () -> map.put(value(arguments[0], path), value(arguments[1], path + "=")));
         return map;
       }
       // Otherwise it is an actor's ref, which this port does not send.

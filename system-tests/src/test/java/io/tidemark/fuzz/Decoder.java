@@ -7,7 +7,6 @@ import io.tidemark.inspect.StorageInspection;
 import io.tidemark.log.LogSerializer;
 import io.tidemark.metadata.MetadataRecordCodec;
 import io.tidemark.record.CorruptRecordException;
-import io.tidemark.record.NewerVersionException;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordReader;
@@ -63,9 +62,7 @@ public enum Decoder {
     long before = THREADS.getCurrentThreadAllocatedBytes();
     try {
       decoder.reader.read(Arrays.copyOfRange(input, 1, input.length));
-    } catch (IllegalArgumentException
-        | CorruptRecordException
-        | RecordTooLargeException rejected) {
+    } catch (IllegalArgumentException | CorruptRecordException | RecordTooLargeException rejected) {
       if (rejected.getMessage() == null) {
         throw new AssertionError(decoder + " gives no reason", rejected);
       }
@@ -119,7 +116,9 @@ public enum Decoder {
     ClientMessages.read(type, in);
   }
 
-  /** Replaces one file of a storage directory, and reads the directory as {@code log verify} does. */
+  /**
+   * Replaces one file of a storage directory, and reads the directory as {@code log verify} does.
+   */
   private static void storageFile(byte[] bytes) throws IOException {
     Path file = SampleStorage.FILES.get((bytes[0] & 0xff) % SampleStorage.FILES.size());
     byte[] original = Files.readAllBytes(file);

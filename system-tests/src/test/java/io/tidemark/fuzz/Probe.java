@@ -54,7 +54,8 @@ final class Probe {
     for (int i = 1; i < ATTEMPTS && cost.shareOf(budget) > 1; i++) {
       cost = measure(name, request, budget);
     }
-    String result = "%s: %d bytes took %s; allowed: %s".formatted(name, request.length, cost, budget);
+    String result =
+        "%s: %d bytes took %s; allowed: %s".formatted(name, request.length, cost, budget);
     byShare.put(cost.shareOf(budget), result);
     if (cost.shareOf(budget) > 1) {
       System.out.println("Too expensive: " + result);

@@ -1,8 +1,8 @@
 package io.tidemark.fuzz;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.tidemark.fuzz.Mutation.KNOWN;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
@@ -41,8 +41,8 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 
 /** A copy of the frozen storage directory, which has one event of each kind. */
 final class SampleStorage {
-  private static final Path ZIP = Path.of("../persistence/src/test/resources/formats/version-1.zip");
+  private static final Path ZIP =
+      Path.of("../persistence/src/test/resources/formats/version-1.zip");
 
   static final Path DIRECTORY;
   static final List<Path> FILES = new ArrayList<>();

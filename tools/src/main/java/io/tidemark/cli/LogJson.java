@@ -111,7 +111,9 @@ final class LogJson implements LogOutput {
     fields.put("crcOk", it.checksumMatches());
     if (range.records()) {
       try {
-        fields.put("records", range.recordsOf(it).stream().map(LogJson::recordOf).toList());
+        // The first pass finds damage, so that the second can decode while it writes.
+        range.recordsOf(it).forEach(record -> {});
+        fields.put("records", range.recordsOf(it).map(LogJson::recordOf).iterator());
       } catch (CorruptRecordException e) {
         fields.put("unreadable", e.getMessage());
       }

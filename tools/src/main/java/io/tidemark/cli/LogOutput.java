@@ -5,8 +5,10 @@ import io.tidemark.inspect.FoundSnapshot;
 import io.tidemark.inspect.LogReport;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordReader;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** How the log tools tell what they find, in this order for each directory. */
 interface LogOutput {
@@ -31,11 +33,11 @@ interface LogOutput {
       return batch.lastOffset() >= fromOffset && batch.baseOffset() <= toOffset;
     }
 
-    /** The batch's records that are wanted. */
-    List<Record> recordsOf(RecordBatch batch) {
-      return batch.records().stream()
+    /** The batch's records that are wanted, one at a time: all together can be very large. */
+    Stream<Record> recordsOf(RecordBatch batch) {
+      return Stream.iterate(batch.reader(), RecordReader::next, reader -> reader)
           .filter(it -> it.offset() >= fromOffset && it.offset() <= toOffset)
-          .toList();
+          .map(RecordReader::record);
     }
   }
 

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -119,7 +120,8 @@ final class LogText implements LogOutput {
 
   private void records(RecordBatch batch, LogOutput.Range range) {
     try {
-      for (Record it : range.recordsOf(batch)) {
+      for (Iterator<Record> all = range.recordsOf(batch).iterator(); all.hasNext(); ) {
+        Record it = all.next();
         StringBuilder headers = new StringBuilder();
         for (Header header : it.headers()) {
           headers

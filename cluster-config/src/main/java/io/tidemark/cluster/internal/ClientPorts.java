@@ -1,13 +1,11 @@
 package io.tidemark.cluster.internal;
 
-import io.tidemark.channel.ClientService;
-import io.tidemark.broker.AnswersOn;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
+import io.tidemark.broker.AnswersOn;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.ClientPort;
+import io.tidemark.channel.ClientService;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.channel.Listener;
@@ -16,6 +14,8 @@ import io.tidemark.security.Quotas;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /** A node's ports for clients: Tidemark's own, and that for Kafka's clients if it is on. */
 final class ClientPorts {

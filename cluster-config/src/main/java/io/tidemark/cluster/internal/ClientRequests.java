@@ -12,6 +12,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.security.Caller;
@@ -74,6 +75,10 @@ final class ClientRequests implements ClientService {
 
   @Override
   public void ask(Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
+    if (request instanceof ProduceRequest produce) {
+      broker.produce(caller, produce, answer::accept);
+      return;
+    }
     ReplicaRequest<?> limited =
         request instanceof FetchRequest fetch && !fetch.isFromReplica() ? limited(fetch) : request;
     broker.ask(caller, limited, answer::accept);

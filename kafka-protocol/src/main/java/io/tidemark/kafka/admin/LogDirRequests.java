@@ -1,16 +1,16 @@
 package io.tidemark.kafka.admin;
 
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Set;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.common.Steps;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
 import java.io.File;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +54,8 @@ public final class LogDirRequests {
     Steps steps = new Steps();
     for (PartitionId id : image.partitionsOn(brokerId)) {
       String name = image.topicsById().get(id.topicId()).name();
-      if (request.isAllTopicPartitions() || asked.getOrDefault(name, Set.of()).contains(id.partition())) {
+      if (request.isAllTopicPartitions()
+          || asked.getOrDefault(name, Set.of()).contains(id.partition())) {
         var topic = topics.computeIfAbsent(name, it -> new DescribeLogDirsTopic().setName(it));
         steps.add(
             () -> sizeOf(id, caller),
@@ -92,7 +93,6 @@ public final class LogDirRequests {
     }
     return measuring.copy().completeOnTimeout(Space.UNKNOWN, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
   }
-
 
   private CompletableFuture<Long> sizeOf(PartitionId id, Caller caller) {
     CompletableFuture<Long> size = new CompletableFuture<>();

@@ -1,6 +1,5 @@
 package io.tidemark.kafka.partition;
 
-import org.apache.kafka.common.TopicPartition;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.common.Countdown;
 import io.tidemark.kafka.common.KafkaErrors;
@@ -10,6 +9,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -46,7 +46,9 @@ public final class ListOffsetsRequests {
         answered.partitions().add(partition);
         PartitionId id = topics.partition(topic.name(), null, each.partitionIndex());
         Position position = positionOf(each.timestamp());
-        if (request.duplicatePartitions().contains(new TopicPartition(topic.name(), each.partitionIndex()))) {
+        if (request
+            .duplicatePartitions()
+            .contains(new TopicPartition(topic.name(), each.partitionIndex()))) {
           // As in Kafka. Each of them could search the disk.
           partition.setErrorCode(Errors.INVALID_REQUEST.code());
           answers.answered();

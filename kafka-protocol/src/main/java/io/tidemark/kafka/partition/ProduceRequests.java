@@ -46,6 +46,11 @@ public final class ProduceRequests {
   /** From this one on, the leader adds its partition to the transaction (KIP-890). */
   private static final int BROKER_ADDS_VERSION = 12;
 
+  /** One request may decompress to so many bytes, and so many times its own size. */
+  private static final long DECOMPRESSED_BYTES = 4 << 20;
+
+  private static final long MAX_RATIO = 64;
+
   private static final int HEADER_BYTES = 61;
   private static final int ATTRIBUTES = 21;
   private static final int PRODUCER_ID = 43;
@@ -131,24 +136,30 @@ public final class ProduceRequests {
     }
 
     Countdown answers = new Countdown(writes.size(), done);
+    long allowance =
+        DECOMPRESSED_BYTES
+            + writes.stream().mapToLong(it -> MAX_RATIO * it.batch().remaining()).sum();
     for (Write write : writes) {
-      if (write.error() != Errors.NONE) {
-        write.response().setErrorCode(write.error().code()).setBaseOffset(-1);
+      if (write.error() != Errors.NONE || allowance <= 0) {
+        // After a time-out, the client sends the batch again in a request with fewer others.
+        Errors error = write.error() == Errors.NONE ? Errors.REQUEST_TIMED_OUT : write.error();
+        write.response().setErrorCode(error.code()).setBaseOffset(-1);
         answers.answered();
         continue;
       }
-      broker.ask(
-          caller,
-          new io.tidemark.protocol.ProduceRequest(
-              write.partition(),
-              -1,
-              acksOf(request),
-              write.batch(),
-              transactionOf(request, write.batch())),
-          written -> {
-            put(written, request.version(), write.response());
-            answers.answered();
-          });
+      allowance -=
+          broker.produce(
+              caller,
+              new io.tidemark.protocol.ProduceRequest(
+                  write.partition(),
+                  -1,
+                  acksOf(request),
+                  write.batch(),
+                  transactionOf(request, write.batch())),
+              written -> {
+                put(written, request.version(), write.response());
+                answers.answered();
+              });
     }
   }
 

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.StatusCodes;
+import akka.stream.ActorAttributes;
+import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerRecord;
@@ -11,6 +13,7 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.replica.actor.LogAccess;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -113,7 +116,9 @@ final class RecordSearch {
             })
         .take(MAX_RECORDS)
         .map(it -> show(it.orElseThrow()))
-        .runWith(Sink.seq(), system)
+        .toMat(Sink.seq(), Keep.right())
+        .addAttributes(ActorAttributes.dispatcher(LogAccess.CLIENT_DISPATCHER))
+        .run(system)
         // The stream may have looked at a record beyond the last one that it took.
         .thenApply(
             found ->

@@ -1,6 +1,5 @@
 package io.tidemark.broker.actor;
 
-import io.tidemark.security.ProducerOwners;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -18,6 +17,8 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TopicName;
@@ -25,6 +26,7 @@ import io.tidemark.replica.DelayedWakeUps.WakeUp;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica.AwaitRecords;
 import io.tidemark.security.Caller;
+import io.tidemark.security.ProducerOwners;
 import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeReplica;
@@ -78,7 +80,22 @@ public final class LocalBroker implements BrokerApi {
   @Override
   public <A extends ReplicaResponse> void ask(
       Caller caller, ReplicaRequest<A> request, Consumer<A> answer) {
-    gate.pass(caller, request, guarded(answer), counted -> replicas.ask(ProducerOwners.signed(caller, request), counted));
+    gate.pass(
+        caller,
+        request,
+        guarded(answer),
+        counted -> replicas.ask(ProducerOwners.signed(caller, request), counted));
+  }
+
+  @Override
+  public int produce(Caller caller, ProduceRequest request, Consumer<ProduceResponse> answer) {
+    int[] decompressed = {0};
+    gate.pass(
+        caller,
+        request,
+        guarded(answer),
+        counted -> decompressed[0] = replicas.produce(request, counted));
+    return decompressed[0];
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.tidemark.coordinator.transaction;
 
-import io.tidemark.record.ProducerIds;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.transaction.TransactionRecord.Identity;
 import io.tidemark.coordinator.transaction.TransactionRecord.Owner;
@@ -8,6 +7,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.TransactionState;
 import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.record.ProducerIds;
 import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -83,7 +83,10 @@ final class TransactionMetadata {
   void nextEpoch(LongSupplier producerIds) {
     int principal = ProducerIds.principalOf(current.producerId());
     last = current;
-    current = isExhausted() ? new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0) : current.next();
+    current =
+        isExhausted()
+            ? new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0)
+            : current.next();
   }
 
   /** The rest of the ID and the epoch stay, so no identity is ever given twice. */

@@ -73,7 +73,8 @@ final class TransactionRules {
         ? failed(
             ErrorCode.INVALID_REQUEST,
             "the coordinator already has %d transactional ids of at most %d, and a principal gets half of the room that others leave; use the same ids after a restart",
-            store.all().size(), MAX_IDS)
+            store.all().size(),
+            MAX_IDS)
         : null;
   }
 

@@ -1,8 +1,8 @@
 package io.tidemark.coordinator.transaction;
 
-import io.tidemark.record.ProducerIds;
-import io.tidemark.coordinator.Shares;
 import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.coordinator.Shares;
+import io.tidemark.record.ProducerIds;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -4,13 +4,19 @@ import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.replica.ProduceCheck;
 import io.tidemark.replica.ReplicaStatus;
+import io.tidemark.replica.TopicRules;
 import io.tidemark.wire.ReplicaMessage;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -43,7 +49,10 @@ public final class LocalReplicas {
 
   /** A running replica and its unanswered requests. */
   private record Running(
-      ActorRef<ReplicaMessage> ref, Set<Pending<?>> pending, ReplicaOffsets offsets) {}
+      ActorRef<ReplicaMessage> ref,
+      Set<Pending<?>> pending,
+      ReplicaOffsets offsets,
+      AtomicReference<TopicRules> rules) {}
 
   /**
    * A request and its answer. The thread that removes it from the replica's set sends the answer,
@@ -69,8 +78,18 @@ public final class LocalReplicas {
   /** Returns where the replica publishes its offsets. */
   ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {
     ReplicaOffsets offsets = new ReplicaOffsets();
-    running.put(partition, new Running(replica, ConcurrentHashMap.newKeySet(), offsets));
+    running.put(
+        partition,
+        new Running(replica, ConcurrentHashMap.newKeySet(), offsets, new AtomicReference<>()));
     return offsets;
+  }
+
+  /** Publishes the rules by which a replica accepts batches. */
+  void applies(PartitionId partition, TopicRules rules) {
+    Running found = running.get(partition);
+    if (found != null) {
+      found.rules().set(rules);
+    }
   }
 
   /** Removes a replica, unless a new one of the same partition has already been added. */
@@ -102,6 +121,28 @@ public final class LocalReplicas {
    */
   public <A extends ReplicaResponse> void ask(ReplicaRequest<A> request, Consumer<A> answer) {
     ask(request, false, answer);
+  }
+
+  /**
+   * Like {@link #ask}, but checks a compressed batch on the caller's thread. A few bytes of it can
+   * take long, and the replica's thread also serves the followers.
+   *
+   * @return how many bytes it has decompressed
+   */
+  public int produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
+    Running found = running.get(request.partition());
+    TopicRules rules = found == null ? null : found.rules().get();
+    if (rules == null || !RecordBatch.isCompressedIn(request.batches())) {
+      ask(request, answer);
+      return 0;
+    }
+    ProduceCheck check = ProduceCheck.of(request.batches(), rules);
+    if (check.batch() == null) {
+      answer.accept(request.refused(check.error(), CurrentLeader.UNKNOWN, check.reason()));
+    } else {
+      ask(request.withChecked(check.batch().buffer()), answer);
+    }
+    return check.decompressedBytes();
   }
 
   /**

@@ -45,10 +45,13 @@ public final class LogAccess {
       TailCache.Budget cacheBudget,
       Supplier<String> diskFull) {}
 
+  public static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
+
   private final ActorRef<PartitionLog.Command> writer;
   private final BatchReader reader;
   private final TailCache cache;
   private final Executor blocking;
+  private final Executor forClients;
   private final Supplier<String> diskFull;
   private LogEvent writing;
 
@@ -66,6 +69,8 @@ public final class LogAccess {
     this.cache = new TailCache(place.cacheBudget());
     this.diskFull = place.diskFull();
     this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+    this.forClients =
+        context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(CLIENT_DISPATCHER));
     this.writer =
         context.spawn(
             PartitionLog.create(persistenceId, place.journal(), place.snapshotStore(), owner),
@@ -114,7 +119,9 @@ public final class LogAccess {
 
   /** Reads the answer to a fetch from disk, on another thread than the actor's. */
   CompletionStage<FetchResponse> read(ReplicaEffect.ReadAndAnswer read) {
+    // Only the ports for clients ask for regions of files.
     return offThread(
+        read.zeroCopy() ? forClients : blocking,
         () -> {
           List<FileRegion> regions =
               reader.locate(read.log(), read.from(), read.regionLimit(), read.maxBytes());
@@ -130,7 +137,7 @@ public final class LogAccess {
    * another thread than the actor's.
    */
   public CompletionStage<BatchReader.Found> find(LogState log, long timestamp, long limit) {
-    return offThread(() -> reader.find(log, timestamp, limit));
+    return offThread(forClients, () -> reader.find(log, timestamp, limit));
   }
 
   private interface DiskRead<T> {
@@ -138,6 +145,10 @@ public final class LogAccess {
   }
 
   private <T> CompletionStage<T> offThread(DiskRead<T> read) {
+    return offThread(blocking, read);
+  }
+
+  private static <T> CompletionStage<T> offThread(Executor threads, DiskRead<T> read) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
@@ -146,7 +157,7 @@ public final class LogAccess {
             throw new UncheckedIOException(e);
           }
         },
-        blocking);
+        threads);
   }
 
   /** Why the log's actor has ended; its owner watches it. */

@@ -296,6 +296,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     if (removed) {
       return this;
     }
+    node.running().applies(partition, take.view().topic());
     peers.viewChanged(take.view());
     wakeUps.all();
     node.broker().tell(new ViewTaken(partition, take.view()));

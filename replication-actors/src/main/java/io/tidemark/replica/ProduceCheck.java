@@ -1,0 +1,40 @@
+package io.tidemark.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.record.CorruptRecordException;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.record.RecordTooLargeException;
+import java.nio.ByteBuffer;
+
+/**
+ * The result of checking a produce request's bytes against its topic's rules. It needs no state of
+ * the log, so any thread can do it.
+ *
+ * @param batch the one to append; null when the request is refused
+ * @param decompressedBytes the size of its records; after a refusal, the most that was read
+ */
+public record ProduceCheck(
+    RecordBatch batch, ErrorCode error, String reason, int decompressedBytes) {
+  public static ProduceCheck of(ByteBuffer batches, TopicRules topic) {
+    int[] bytes = {RecordBatches.maxDecompressedBytes(batches.remaining(), topic.maxBatchBytes())};
+    try {
+      // Before any of them is decompressed.
+      int count = RecordBatches.list(batches).size();
+      if (count > 1) {
+        String reason = count + " batches, but a produce request must have exactly 1";
+        return new ProduceCheck(null, ErrorCode.INVALID_REQUEST, reason, 0);
+      }
+      RecordBatch batch =
+          RecordBatches.validateProduced(batches, topic.maxBatchBytes(), it -> bytes[0] = it)
+              .get(0);
+      return new ProduceCheck(batch, ErrorCode.NONE, "", bytes[0]);
+    } catch (RecordTooLargeException e) {
+      String remedy =
+          "; send less, or raise the topic's max-message-bytes, or Akka's frame size if that is lower";
+      return new ProduceCheck(null, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage() + remedy, bytes[0]);
+    } catch (CorruptRecordException e) {
+      return new ProduceCheck(null, e.error(), e.getMessage(), bytes[0]);
+    }
+  }
+}
