@@ -70,7 +70,7 @@ class DispatchTest {
               "Groups GroupRequest",
               "refused: GroupCoordinator handles the others",
               "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
-                  + " DescribeProducers JoinGroup SyncGroup WriteMarker"),
+                  + " DescribeProducers JoinGroup OfPrincipal SyncGroup WriteMarker"),
           new Exemption(
               "LeaderRole ReplicaRequest",
               "refused with INVALID_REQUEST",
@@ -120,7 +120,7 @@ class DispatchTest {
               "RequestGate GroupRequest",
               "the others name no topics",
               "ClassicHeartbeat DeleteGroup DescribeGroup DescribeProducers FetchOffsets"
-                  + " JoinGroup Leave ListGroups SyncGroup WriteMarker"),
+                  + " JoinGroup Leave ListGroups OfPrincipal SyncGroup WriteMarker"),
           new Exemption(
               "TransactionActor TransactionEffect",
               "all results go to the caller",

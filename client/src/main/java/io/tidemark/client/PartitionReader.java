@@ -176,7 +176,8 @@ public final class PartitionReader {
    */
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset, long until) {
     return Source.unfoldAsync(new Place(offset, -1), from -> next(from, until))
-        .mapConcat(records -> () -> records)
+        // Not mapConcat, which would decompress and build all records of an answer at once.
+        .flatMapConcat(records -> Source.fromIterator(() -> records))
         // Resuming would drop the rest of an answer.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }

@@ -136,6 +136,24 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
   }
 
+  /**
+   * A client's request on its way from the broker's entrance to the coordinator. It never leaves
+   * its process, so it has no name on the wire.
+   *
+   * @param principal the number of the client's principal
+   */
+  record OfPrincipal(int principal, GroupRequest request) implements GroupRequest {
+    @Override
+    public String groupId() {
+      return request.groupId();
+    }
+
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
   /** Requests the group's committed offsets. */
   record FetchOffsets(String groupId) implements GroupRequest {
     @Override

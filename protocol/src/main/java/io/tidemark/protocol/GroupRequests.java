@@ -35,6 +35,9 @@ public final class GroupRequests {
 
   /** Null when the request has a valid group ID, or needs none. */
   public static GroupResponse refuseId(GroupRequest request) {
+    if (request instanceof GroupRequest.OfPrincipal signed) {
+      return refuseId(signed.request());
+    }
     String id = request.groupId();
     boolean mayBeEmpty =
         request instanceof GroupRequest.ListGroups || request instanceof GroupRequest.WriteMarker;

@@ -1,6 +1,7 @@
 package io.tidemark.wire;
 
 import akka.actor.typed.ActorRef;
+import io.tidemark.protocol.GroupRequest;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -27,7 +28,10 @@ final class Samples {
 
   /** A record's own kind, or all those of a sealed interface. */
   Stream<Object> all(Class<?> type) {
-    if (type.isSealed()) {
+    if (type == GroupRequest.OfPrincipal.class) {
+      // It is never sent.
+      return Stream.empty();
+    } else if (type.isSealed()) {
       return Stream.of(type.getPermittedSubclasses()).flatMap(this::all);
     }
     return type.isRecord()

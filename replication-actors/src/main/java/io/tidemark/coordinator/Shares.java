@@ -3,6 +3,7 @@ package io.tidemark.coordinator;
 import io.tidemark.record.ProducerIds;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Counts a coordinator's groups or transactional ids by the number of their principal. A principal
@@ -25,6 +26,10 @@ public final class Shares {
     if (principal != null) {
       counts.computeIfPresent(principal, (key, count) -> count == 1 ? null : count - 1);
     }
+  }
+
+  public void retain(Set<String> ids) {
+    principals.keySet().stream().filter(id -> !ids.contains(id)).toList().forEach(this::remove);
   }
 
   public int principalOf(String id) {

@@ -2,6 +2,7 @@ package io.tidemark.fuzz;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ClientMessages;
@@ -24,6 +25,10 @@ import java.util.stream.Stream;
 record ClientPortRequests(Mutation values, Class<?> leaf, ByteBuffer batches) {
   /** The records that implement a sealed type, or the record itself. */
   static List<Class<?>> leavesOf(Class<?> type) {
+    if (type == GroupRequest.OfPrincipal.class) {
+      // It has no name on the wire.
+      return List.of();
+    }
     return type.isSealed()
         ? Stream.of(type.getPermittedSubclasses()).flatMap(it -> leavesOf(it).stream()).toList()
         : List.of(type);

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /** Sends requests to a port of this process, and compares their cost with their budget. */
 final class Probe {
@@ -21,14 +22,18 @@ final class Probe {
   /** A long name in each entry must not pay for work that grows with the square of the entries. */
   private static final Cost PER_ENTRY = new Cost(8 << 10, 100_000);
 
+  /** For an entry that becomes a request to a replica, a coordinator or the controller. */
+  private static final Cost PER_FORWARD = new Cost(16 << 10, 500_000);
+
   /** The first attempts also load and compile code. */
   private static final int ATTEMPTS = 3;
 
-  private static final int HOPELESS = 20;
+  private static final int HOPELESS = 3;
   private static final int IDLE_MS = 300;
 
   private final int port;
   private final byte[] greeting;
+  private final LongSupplier forwarded;
   private final List<String> faults = new ArrayList<>();
   private final TreeMap<Double, String> byShare = new TreeMap<>();
   private int requests;
@@ -36,24 +41,24 @@ final class Probe {
 
   /**
    * @param greeting empty where the port needs none
+   * @param forwarded counts the node's authorized requests
    */
-  Probe(int port, byte[] greeting) {
+  Probe(int port, byte[] greeting, LongSupplier forwarded) {
+    this.forwarded = forwarded;
     this.port = port;
     this.greeting = greeting;
   }
 
   void send(String name, byte[] request, int entries) {
-    Cost budget =
-        new Cost(
-            CONSTANT.bytes()
-                + Math.min(PER_BYTE.bytes() * request.length, PER_ENTRY.bytes() * entries),
-            CONSTANT.nanos()
-                + Math.min(PER_BYTE.nanos() * request.length, PER_ENTRY.nanos() * entries));
     requests++;
-    Cost cost = measure(name, request, budget);
-    for (int i = 1; i < ATTEMPTS && cost.shareOf(budget) > 1; i++) {
-      cost = measure(name, request, budget);
-    }
+    Cost budget;
+    Cost cost;
+    int attempts = 0;
+    do {
+      long before = forwarded.getAsLong();
+      cost = measure(name, request, budget(request.length, entries, entries));
+      budget = budget(request.length, entries, Math.min(entries, forwarded.getAsLong() - before));
+    } while (++attempts < ATTEMPTS && cost.shareOf(budget) > 1);
     String result =
         "%s: %d bytes took %s; allowed: %s".formatted(name, request.length, cost, budget);
     byShare.put(cost.shareOf(budget), result);
@@ -61,6 +66,16 @@ final class Probe {
       System.out.println("Too expensive: " + result);
       faults.add(result);
     }
+  }
+
+  private static Cost budget(int bytes, int entries, long forwarded) {
+    return new Cost(
+        CONSTANT.bytes()
+            + Math.min(PER_BYTE.bytes() * bytes, PER_ENTRY.bytes() * entries)
+            + PER_FORWARD.bytes() * forwarded,
+        CONSTANT.nanos()
+            + Math.min(PER_BYTE.nanos() * bytes, PER_ENTRY.nanos() * entries)
+            + PER_FORWARD.nanos() * forwarded);
   }
 
   private Cost measure(String name, byte[] request, Cost budget) {

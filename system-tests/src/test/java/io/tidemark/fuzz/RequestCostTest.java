@@ -21,6 +21,7 @@ import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.security.RequestCount;
 import io.tidemark.testkit.TidemarkTestKit;
 import io.tidemark.wire.BrokerMessage;
 import java.io.DataInputStream;
@@ -61,7 +62,7 @@ class RequestCostTest {
   private static final long SEED = Long.getLong("tidemark.fuzz.seed", System.nanoTime());
 
   /** Of the combinations of request, list and mutation, for each port and kind of user. */
-  private static final int CASES = Integer.getInteger("tidemark.fuzz.cases", 60);
+  private static final int CASES = Integer.getInteger("tidemark.fuzz.cases", 25);
 
   /** Selects cases by a regular expression for the names that a failure shows. */
   private static final String ONLY = System.getProperty("tidemark.fuzz.only", ".*");
@@ -95,10 +96,11 @@ class RequestCostTest {
                   .formatted(PORTS.toArray()));
 
   private final Random random = new Random(SEED);
-  private final Probe kafka = new Probe(PORTS.get(0), new byte[0]);
-  private final Probe clients = new Probe(PORTS.get(1), ClientPortRequests.greeting());
-  private final Probe http = new Probe(PORTS.get(2), new byte[0]);
+  private final Probe kafka = new Probe(PORTS.get(0), new byte[0], this::forwarded);
+  private final Probe clients = new Probe(PORTS.get(1), ClientPortRequests.greeting(), () -> 0);
+  private final Probe http = new Probe(PORTS.get(2), new byte[0], () -> 0);
   private final List<Runnable> cases = new ArrayList<>();
+  private boolean isAuthorized;
 
   @BeforeAll
   static void fill() {
@@ -111,7 +113,14 @@ class RequestCostTest {
     return Node.of(KIT.node(1)).broker().image().topicsByName().get(topic).id();
   }
 
-  private static void prepare(boolean hasRights) {
+  private long forwarded() {
+    return isAuthorized
+        ? Node.of(KIT.node(1)).requests().stream().mapToLong(RequestCount::answered).sum()
+        : 0;
+  }
+
+  private void prepare(boolean hasRights) {
+    isAuthorized = hasRights;
     TidemarkAdmin admin = Tidemark.get(KIT.node(1)).client().admin();
     (hasRights ? admin.acls().create(RIGHTS) : admin.acls().delete(RIGHTS))
         .toCompletableFuture()

@@ -22,6 +22,7 @@ import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.record.ProducerIds;
 import io.tidemark.replica.DelayedWakeUps.WakeUp;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica.AwaitRecords;
@@ -166,11 +167,17 @@ public final class LocalBroker implements BrokerApi {
 
   @Override
   public void group(Caller caller, GroupRequest request, Consumer<GroupResponse> answer) {
+    // Each request that can create a group needs READ on it.
+    boolean mayCreate =
+        caller.number() != ProducerIds.NO_PRINCIPAL
+            && request.access().equals(Access.group(Operation.READ, request.groupId()));
+    GroupRequest signed =
+        mayCreate ? new GroupRequest.OfPrincipal(caller.number(), request) : request;
     gate.pass(
         caller,
         request,
         guarded(answer),
-        counted -> broker.accept(new BrokerNode.Group(request, counted)));
+        counted -> broker.accept(new BrokerNode.Group(signed, counted)));
   }
 
   @Override

@@ -31,6 +31,7 @@ public final class GroupCoordinator
   private final TransactionalOffsets transactions;
   private final ClassicGroups classic;
   private final GroupAdministration administration;
+  private final GroupOwners owners;
   private boolean leads;
 
   private GroupCoordinator(
@@ -38,6 +39,7 @@ public final class GroupCoordinator
     this.epoch = epoch;
     this.groups = new Groups(epoch, settings, log::append);
     this.classic = new ClassicGroups(groups, settings);
+    this.owners = new GroupOwners(epoch, settings.maxGroups(), groups, log);
     this.administration = new GroupAdministration(epoch, groups, log);
     this.transactions = new TransactionalOffsets(epoch, partition, groups, settings, log);
   }
@@ -72,6 +74,9 @@ public final class GroupCoordinator
       groups.load(idle);
     } else if (record instanceof GroupRecord.GroupExpired expired) {
       groups.load(expired);
+      owners.load(expired);
+    } else if (record instanceof GroupRecord.GroupOwned owned) {
+      owners.load(owned);
     } else if (!(record instanceof GroupRecord.CoordinatorStarted)) {
       throw new IllegalArgumentException("unknown record " + record);
     }
@@ -88,6 +93,8 @@ public final class GroupCoordinator
     GroupResponse invalid = GroupRequests.refuseId(request);
     if (invalid != null) {
       answer.accept(invalid);
+    } else if (request instanceof GroupRequest.OfPrincipal signed) {
+      owners.on(signed, answer, () -> on(signed.request(), answer, now));
     } else if (request instanceof GroupRequest.JoinGroup join) {
       classic.join(join, answer, now);
     } else if (request instanceof GroupRequest.SyncGroup sync) {
@@ -120,6 +127,9 @@ public final class GroupCoordinator
   public void timePassed(long now, long wallClockMs) {
     groups.timePassed(now, wallClockMs);
     transactions.timePassed(now);
+    if (leads) {
+      owners.forgetRemovedGroups();
+    }
   }
 
   @Override
@@ -134,6 +144,6 @@ public final class GroupCoordinator
 
   @Override
   public List<GroupRecord> stateOf(String groupId) {
-    return groups.wholeState(groupId);
+    return owners.withOwner(groupId, groups.wholeState(groupId));
   }
 }

@@ -174,4 +174,14 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       return 128 + groupId.length();
     }
   }
+
+  /**
+   * @param principal the number of the principal whose request has created the group
+   */
+  record GroupOwned(int epoch, String groupId, int principal) implements GroupRecord {
+    @Override
+    public int estimatedBytes() {
+      return 96 + 3 * groupId.length();
+    }
+  }
 }

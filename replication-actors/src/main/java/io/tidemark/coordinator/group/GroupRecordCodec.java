@@ -48,6 +48,7 @@ public final class GroupRecordCodec {
         value = GroupRecord.ClassicGroupChanged.class,
         name = "classic-group-changed"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
+    @JsonSubTypes.Type(value = GroupRecord.GroupOwned.class, name = "group-owned"),
     @JsonSubTypes.Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
     @JsonSubTypes.Type(value = GroupRecord.GroupExpired.class, name = "group-expired"),
   })

@@ -32,10 +32,15 @@ class TransactionSharesTest implements CoordinatorLog<TransactionRecord> {
     throw new AssertionError("no transaction is open, but it asks " + request);
   }
 
+  @Override
+  public void warn(String message) {
+    throw new AssertionError(message);
+  }
+
   private TransactionResponse init(int principal, String id) {
     var producer = new TransactionalProducer(id, -1, (short) -1, false);
     var init = new InitProducer(producer, 1_000, new UUID(principal, nextId), "test", principal);
-    return new TransactionRules(1, store, new Markers(1, this, it -> {}), () -> nextId++)
+    return new TransactionRules(1, store, new Markers(1, this, it -> {}), () -> nextId++, 100)
         .decide(init, store.all().get(id), 0);
   }
 
