@@ -29,7 +29,14 @@ class ArchitectureTest {
 
   /** The packages of cores in the other modules. */
   private static final Set<String> OTHER_CORES =
-      Set.of("record", "log", "common", "protocol", "client.core", "management.status");
+      Set.of(
+          "record",
+          "log",
+          "log.compaction",
+          "common",
+          "protocol",
+          "client.core",
+          "management.status");
 
   /** The classes through which records and logs meet the disk; each with its reason. */
   private static final Map<String, String> DISK_ACCESS =

@@ -56,11 +56,12 @@ class DispatchTest {
           new Exemption(
               "ControllerReplica ReplicaEffect",
               "refused: a quorum does not want them",
-              "CheckRetention FindAndAnswer ForgetPeer Forward ProposeIsr Verify"),
+              "CheckCompaction CheckRetention Clean FindAndAnswer ForgetPeer Forward ProposeIsr Verify"),
           new Exemption(
               "FollowerRole LogEvent",
               "no others take records away",
-              "BatchesAppended HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
+              "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
+                  + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
                   + " SnapshotTaken VoteRecorded VotersRecorded"),
           new Exemption(
               "GroupCoordinator GroupRequest",
@@ -74,17 +75,19 @@ class DispatchTest {
           new Exemption(
               "LeaderRole ReplicaRequest",
               "refused with INVALID_REQUEST",
-              "DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
+              "CompactRequest"
+                  + " DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
                   + " ListOffsetsRequest ProduceRequest WriteMarkerRequest"),
           new Exemption(
               "LogAccess LogEvent",
               "no others change what the cache holds",
-              "HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
+              "BatchesCleaned CleaningStarted CleaningStopped"
+                  + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
           new Exemption(
               "PartitionLeaderCore ReplicaRequest",
-              "refused: partitions have no snapshots",
-              "FetchSnapshotRequest"),
+              "ReplicaCore answers the first, and partitions have no snapshots",
+              "CompactRequest FetchSnapshotRequest"),
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
@@ -92,7 +95,7 @@ class DispatchTest {
           new Exemption(
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",
-              "Accepted DeleteRecordsResponse DescribeProducersResponse Described Failed"
+              "Accepted CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
                   + " ListOffsetsResponse ProduceResponse"),
           new Exemption(
               "QuorumRequests ControllerRequest",
@@ -114,7 +117,7 @@ class DispatchTest {
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
-              "Accepted DescribeProducersResponse Described Failed FetchSnapshotResponse"
+              "Accepted CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
                   + " OffsetsForLeaderEpochResponse ProduceResponse"),
           new Exemption(
               "RequestGate GroupRequest",

@@ -30,6 +30,6 @@ public class OffsetIndexBenchmark extends MicroBenchmark {
   @Benchmark
   public long byTime() {
     offset = (offset + 1_234_567) % ((long) POINTS * SPAN);
-    return layout.sequenceNrForTimestamp(offset / SPAN);
+    return layout.offsetForTimestamp(offset / SPAN);
   }
 }

@@ -15,6 +15,7 @@ import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.Voter;
 import io.tidemark.record.CorruptRecordException;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -53,13 +54,27 @@ final class EventFields {
   private void read(LogEvent event) {
     if (event instanceof BatchesAppended e) {
       kind("batches-appended").with("highWatermark", e.highWatermark());
-      batches = batchesOf(e);
+      batches = batchesOf(e.content());
     } else if (event instanceof LeaderEpochStarted e) {
       kind("leader-epoch-started").with("epoch", e.epoch()).with("startOffset", e.startOffset());
     } else if (event instanceof LogTruncated e) {
       kind("log-truncated").with("endOffset", e.endOffset());
     } else if (event instanceof LogRestarted e) {
       kind("log-restarted").with("startOffset", e.startOffset());
+      if (e.cleanedHighWatermark() > 0) {
+        with("cleanedHighWatermark", e.cleanedHighWatermark());
+      }
+    } else if (event instanceof LogEvent.CleaningStarted e) {
+      kind("cleaning-started").with("erases", e.erases());
+    } else if (event instanceof LogEvent.CleaningStopped) {
+      kind("cleaning-stopped");
+    } else if (event instanceof LogEvent.BatchesCleaned e) {
+      kind("batches-cleaned");
+      batches = batchesOf(e.content());
+      if (e.completed() != null) {
+        with("endOffset", e.completed().end())
+            .with("cleanedHighWatermark", e.completed().highWatermark());
+      }
     } else if (event instanceof HighWatermarkCheckpointed e) {
       kind("high-watermark-checkpointed").with("highWatermark", e.highWatermark());
     } else if (event instanceof LogStartAdvanced e) {
@@ -92,9 +107,9 @@ final class EventFields {
   /**
    * Returns an empty list when the bytes are not valid batches; the caller reports that as damage.
    */
-  private static List<RecordBatch> batchesOf(BatchesAppended event) {
+  private static List<RecordBatch> batchesOf(ParsedBatches content) {
     try {
-      return event.content().list();
+      return content.list();
     } catch (CorruptRecordException e) {
       return List.of();
     }

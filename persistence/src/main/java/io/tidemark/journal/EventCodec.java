@@ -16,6 +16,7 @@ import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.EntryEncoder;
 import io.tidemark.journal.segment.StoredEntry;
 import io.tidemark.journal.segment.WriteBuffers;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.PayloadChecksum;
 import io.tidemark.record.Checksums;
 import java.io.NotSerializableException;
@@ -67,7 +68,18 @@ public final class EventCodec {
     ByteBuffer bytes = encoder.finish();
     expectedBytes = Math.max(bytes.remaining(), expectedBytes - expectedBytes / 8);
     return new AtomicEntries(
-        write.persistenceId(), write.lowestSequenceNr(), write.highestSequenceNr(), bytes);
+        write.persistenceId(),
+        write.lowestSequenceNr(),
+        write.highestSequenceNr(),
+        bytes,
+        boundaryOf(events.get(0)));
+  }
+
+  private static AtomicEntries.Boundary boundaryOf(PersistentRepr event) {
+    if (!(event.payload() instanceof LogEvent.CleaningStarted started)) {
+      return AtomicEntries.Boundary.NONE;
+    }
+    return started.erases() ? AtomicEntries.Boundary.ALL_FILES : AtomicEntries.Boundary.SEGMENT;
   }
 
   private void add(EntryEncoder encoder, PersistentRepr repr, boolean continues) throws Exception {

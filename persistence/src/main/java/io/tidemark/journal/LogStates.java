@@ -71,7 +71,7 @@ final class LogStates {
   /** The payload is valid only during the visit, but a state may keep some of its bytes. */
   static LogEvent eventIn(ByteBuffer payload) {
     LogEvent event = LogEventCodec.decode(payload.duplicate());
-    if (event instanceof BatchesAppended) {
+    if (event instanceof BatchesAppended || event instanceof LogEvent.BatchesCleaned) {
       return event;
     }
     ByteBuffer own = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();

@@ -177,6 +177,11 @@ public final class Storage implements Extension {
     return space.refusal();
   }
 
+  /** Free bytes on the disk without its reserve. It is measured four times a second. */
+  public long freeBytes() {
+    return space.freeBytes();
+  }
+
   DiskSpace space() {
     return space;
   }

@@ -11,6 +11,11 @@ abstract class BatchCollector implements EntrySource.Visitor {
   /** Events and answers of this size suggest a busy log, where more of the same follows. */
   private static final int LARGE = 32 << 10;
 
+  /**
+   * Bounds the search for a record, because thousands of producers can each leave empty batches.
+   */
+  private static final int MAX_WITHOUT_RECORD = 1 << 20;
+
   private final LogState log;
   final long limit;
   final long from;
@@ -22,6 +27,9 @@ abstract class BatchCollector implements EntrySource.Visitor {
 
   long nextSequenceNr;
 
+  private boolean hasRecord;
+  private boolean interrupted;
+
   BatchCollector(LogState log, long from, long limit, int maxBytes) {
     this.log = log;
     this.from = from;
@@ -29,42 +37,79 @@ abstract class BatchCollector implements EntrySource.Visitor {
     this.maxBytes = maxBytes;
   }
 
-  /** The batches of an event, including truncated ones. */
-  static List<RecordBatch> batchesOf(LogState log, long sequenceNr, ByteBuffer payload) {
-    return sequenceNr <= log.sequenceNr()
-            && LogEventCodec.decode(payload) instanceof LogEvent.BatchesAppended appended
-        ? appended.content().list()
-        : List.of();
+  /** The offset that the answer needs next. */
+  long wanted() {
+    return Math.max(from, nextOffset);
+  }
+
+  /** Returns whether the answer continues with another part of the journal, and only once. */
+  boolean continuesElsewhere() {
+    boolean continues = interrupted && wanted() < limit;
+    interrupted = false;
+    return continues;
   }
 
   @Override
   public boolean entry(long sequenceNr, ByteBuffer payload) {
     nextSequenceNr = sequenceNr;
+    if (sequenceNr > log.sequenceNr()) {
+      return false;
+    }
     int eventBytes = payload.remaining();
-    List<RecordBatch> batches = batchesOf(log, sequenceNr, payload);
+    LogEvent event = LogEventCodec.decode(payload);
+    if (wanted() < log.cleaning().end()) {
+      // The source skips events that a later pass has deleted.
+      interrupted =
+          sequenceNr == log.cleaning().layout().placeOf(wanted()).from()
+              && event instanceof LogEvent.BatchesCleaned cleaned
+              && addAll(cleaned.content().list(), Truncations.NONE, sequenceNr)
+              && !isFull(eventBytes);
+      return false;
+    }
+    if (event instanceof LogEvent.BatchesCleaned) {
+      interrupted = log.layout().placeOf(wanted()).from() > sequenceNr;
+      return false;
+    }
+    if (event instanceof LogEvent.BatchesAppended appended
+        && !addAll(appended.content().list(), log.layout().cuts(), sequenceNr)) {
+      return false;
+    }
+    nextSequenceNr = sequenceNr + 1;
+    return sequenceNr < log.sequenceNr() && !isFull(eventBytes);
+  }
+
+  /** Returns false if the answer ends before the last batch. */
+  private boolean addAll(List<RecordBatch> batches, Truncations cuts, long sequenceNr) {
     int bytesAfter = 0;
     for (RecordBatch batch : batches) {
       bytesAfter += batch.sizeInBytes();
     }
     for (RecordBatch batch : batches) {
       bytesAfter -= batch.sizeInBytes();
-      if (batch.nextOffset() <= from
-          || !log.layout().cuts().isLive(batch.baseOffset(), sequenceNr)) {
+      if (batch.nextOffset() <= wanted() || !cuts.isLive(batch.baseOffset(), sequenceNr)) {
         continue;
       }
-      boolean full = bytes > 0 && bytes + batch.sizeInBytes() > maxBytes;
+      boolean full = mayEnd() && bytes + batch.sizeInBytes() > maxBytes;
       boolean hasGap = nextOffset >= 0 && batch.baseOffset() != nextOffset;
       if (batch.baseOffset() >= limit || full || hasGap || !add(batch, bytesAfter)) {
         return false;
       }
       bytes += batch.sizeInBytes();
       nextOffset = batch.nextOffset();
+      hasRecord = hasRecord || batch.hasRecordFrom(from);
     }
-    nextSequenceNr = sequenceNr + 1;
-    // An event that fits only in part is read twice, and the next one is probably like this one.
-    boolean isFull =
-        bytes >= (eventBytes < LARGE ? maxBytes : Math.max(maxBytes / 2, maxBytes - eventBytes));
-    return sequenceNr < log.sequenceNr() && !isFull;
+    return true;
+  }
+
+  /** An event that fits only in part is read twice, and the next one is probably like this one. */
+  private boolean isFull(int eventBytes) {
+    return mayEnd()
+        && bytes >= (eventBytes < LARGE ? maxBytes : Math.max(maxBytes / 2, maxBytes - eventBytes));
+  }
+
+  /** Some of Kafka's clients never get past an answer that has only removed offsets. */
+  boolean mayEnd() {
+    return hasRecord || bytes >= MAX_WITHOUT_RECORD;
   }
 
   boolean hasAnswer() {
@@ -122,6 +167,7 @@ abstract class BatchCollector implements EntrySource.Visitor {
 
     private final List<FileRegion> found = new ArrayList<>();
     private FileRegion event;
+    private int batches;
 
     Regions(LogState log, long from, long limit, int maxBytes) {
       super(log, from, limit, maxBytes);
@@ -144,14 +190,17 @@ abstract class BatchCollector implements EntrySource.Visitor {
       if (last != null && last.file() == event.file() && last.position() + last.bytes() == start) {
         start = found.remove(found.size() - 1).position();
       }
+      batches++;
       found.add(new FileRegion(event.file(), start, (int) (end - start)));
       return true;
     }
 
     @Override
     boolean hasAnswer() {
+      // The reader may not want more than maxBytes, and only a copy can be shortened.
       return super.hasAnswer()
-          && (nextOffset >= limit || bytes >= Math.min(maxBytes / 2, LEAST_ANSWER));
+          && (bytes <= maxBytes || batches == 1)
+          && (nextOffset >= limit || mayEnd() && bytes >= Math.min(maxBytes / 2, LEAST_ANSWER));
     }
 
     List<FileRegion> found() {

@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.record.FileRegion;
 import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,6 +24,9 @@ public final class BatchReader {
   /** Skipping this many bytes takes less time than a search for a better start. */
   private static final long SKIPPED_BYTES = 1 << 20;
 
+  /** A search by time reads this many bytes at once. */
+  private static final int SEARCH_BYTES = 256 << 10;
+
   /**
    * End positions of the latest reads, because the index has only one point per span. Maps the
    * offset after each read to the first event that can contain it. An entry stays valid after a
@@ -37,9 +41,9 @@ public final class BatchReader {
 
   /**
    * Reads whole batches of the range [{@code from}, {@code limit}). They take at most {@code
-   * maxBytes}, but at least one batch is returned. Returns an empty buffer when the range has no
-   * batches. The result never has a gap: if records are deleted meanwhile, it ends before them or
-   * begins after them. Blocks on the disk.
+   * maxBytes}, but they continue up to the first record at or after {@code from}. Returns an empty
+   * buffer when the range has no batches. The result never has a gap: if records are deleted
+   * meanwhile, it ends before them or begins after them. Blocks on the disk.
    *
    * @param log the log's state; records that were appended later are not read
    * @throws IOException when the disk fails or an entry is damaged
@@ -78,15 +82,28 @@ public final class BatchReader {
 
   private void collect(LogState log, long from, long limit, BatchCollector collector)
       throws IOException {
-    Layout.Place place = log.layout().placeOf(from);
-    if (place.from() < 0 || from >= limit) {
-      return;
+    for (boolean more = from < limit; more; more = collector.continuesElsewhere()) {
+      long first = firstEventFor(log, collector.wanted());
+      if (first >= 0) {
+        source.read(persistenceId, first, collector);
+      }
     }
-    long known = endedBefore(from, log);
-    source.read(persistenceId, known >= place.from() ? known : narrow(log, place, from), collector);
-    if (collector.hasAnswer()) {
+    if (collector.hasAnswer() && collector.nextOffset > log.cleaning().end()) {
       ended(collector.nextOffset, collector.nextSequenceNr);
     }
+  }
+
+  /** The event to start reading from for an offset; −1 when there is none. */
+  private long firstEventFor(LogState log, long offset) throws IOException {
+    if (offset < log.cleaning().end()) {
+      return log.cleaning().layout().placeOf(offset).from();
+    }
+    Layout.Place place = log.layout().placeOf(offset);
+    if (place.from() < 0) {
+      return -1;
+    }
+    long known = endedBefore(offset, log);
+    return known >= place.from() ? known : narrow(log, place, offset);
   }
 
   /**
@@ -118,8 +135,12 @@ public final class BatchReader {
         persistenceId,
         from,
         (sequenceNr, payload) -> {
-          List<RecordBatch> batches =
-              sequenceNr < until ? liveBatches(log, sequenceNr, payload) : List.of();
+          LogEvent event = LogEventCodec.decode(payload);
+          if (sequenceNr >= until || event instanceof LogEvent.BatchesCleaned) {
+            // No append of a span follows the event of a pass.
+            return false;
+          }
+          List<RecordBatch> batches = liveBatches(log, sequenceNr, event);
           if (!batches.isEmpty() && batches.get(0).baseOffset() <= offset) {
             found[0] = sequenceNr;
           }
@@ -162,29 +183,31 @@ public final class BatchReader {
    * @throws IOException when the disk fails or an entry is damaged
    */
   public Found find(LogState log, long timestamp, long limit) throws IOException {
-    long start = log.layout().sequenceNrForTimestamp(timestamp);
-    if (start < 0) {
-      return null;
+    Cleaning cleaning = log.cleaning();
+    long cleanedFrom = Math.max(log.startOffset(), cleaning.layout().offsetForTimestamp(timestamp));
+    Found found = search(log, timestamp, cleanedFrom, Math.min(limit, cleaning.end()));
+    long appendedFrom = Math.max(log.startOffset(), log.layout().offsetForTimestamp(timestamp));
+    return found != null
+        ? found
+        : search(log, timestamp, Math.max(appendedFrom, cleaning.end()), limit);
+  }
+
+  private Found search(LogState log, long timestamp, long from, long limit) throws IOException {
+    for (long next = from; next < limit; ) {
+      List<RecordBatch> batches = RecordBatches.list(read(log, next, limit, SEARCH_BYTES));
+      if (batches.isEmpty()) {
+        return null;
+      }
+      for (RecordBatch batch : batches) {
+        Found found =
+            batch.maxTimestamp() < timestamp ? null : firstIn(batch, timestamp, from, limit);
+        if (found != null) {
+          return found;
+        }
+        next = batch.nextOffset();
+      }
     }
-    Found[] found = {null};
-    source.read(
-        persistenceId,
-        start,
-        (sequenceNr, payload) -> {
-          for (RecordBatch batch : liveBatches(log, sequenceNr, payload)) {
-            if (batch.baseOffset() >= limit) {
-              return false;
-            }
-            if (batch.maxTimestamp() >= timestamp) {
-              found[0] = firstIn(batch, timestamp, log.startOffset(), limit);
-            }
-            if (found[0] != null) {
-              return false;
-            }
-          }
-          return sequenceNr < log.sequenceNr();
-        });
-    return found[0];
+    return null;
   }
 
   private static Found firstIn(RecordBatch batch, long timestamp, long from, long limit) {
@@ -197,8 +220,11 @@ public final class BatchReader {
     return null;
   }
 
-  private static List<RecordBatch> liveBatches(LogState log, long sequenceNr, ByteBuffer payload) {
-    return BatchCollector.batchesOf(log, sequenceNr, payload).stream()
+  private static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
+    if (!(event instanceof LogEvent.BatchesAppended appended)) {
+      return List.of();
+    }
+    return appended.content().list().stream()
         .filter(batch -> log.layout().cuts().isLive(batch.baseOffset(), sequenceNr))
         .toList();
   }

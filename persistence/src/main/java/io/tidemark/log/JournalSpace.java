@@ -47,8 +47,10 @@ final class JournalSpace {
     return hasMoreDeadThan(older, state);
   }
 
+  /** A cleaning pass frees any amount, because it may have to erase a value in time. */
   private static boolean hasMoreDeadThan(Snapshot snapshot, LogState state) {
-    return state.deadBytes() - snapshot.deadBytes() >= state.bytesWorthASnapshot();
+    return state.cleaning().pass() > Math.max(0, snapshot.sequenceNr())
+        || state.deadBytes() - snapshot.deadBytes() >= state.bytesWorthASnapshot();
   }
 
   /**

@@ -24,13 +24,19 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
    * whatever the log's size.
    */
   private long spanBytes() {
-    long share = (endPosition - firstPosition()) / SPANS;
+    long share = bytes() / SPANS;
     return Math.max(SMALLEST_SPAN, Math.min(share, LARGEST_SPAN));
   }
 
   Layout append(long baseOffset, long sequenceNr, int bytes, MaxTimestamp records) {
+    return append(baseOffset, sequenceNr, bytes, records, false);
+  }
+
+  Layout append(
+      long baseOffset, long sequenceNr, int bytes, MaxTimestamp records, boolean newSpan) {
     boolean due =
-        index.isEmpty()
+        newSpan
+            || index.isEmpty()
             || endPosition - index.last().position() >= spanBytes()
             // A read must find the first event after a truncation without reading dead ones.
             || isFirstBehindCut(sequenceNr);
@@ -70,6 +76,35 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
         cuts.truncateFromStart(startOffset),
         endPosition,
         newest);
+  }
+
+  /** Like {@link #truncateFromStart}, but also drops the last span if it ends at the offset. */
+  Layout dropBefore(long offset, long endOffset) {
+    return offset < endOffset
+        ? truncateFromStart(offset)
+        : new Layout(
+            OffsetIndex.EMPTY, cuts.truncateFromStart(offset), endPosition, MaxTimestamp.OF_NONE);
+  }
+
+  /** Returns whether the last span begins before this event. */
+  boolean lastSpanPrecedes(long sequenceNr) {
+    return sequenceNr > 0 && !index.isEmpty() && index.last().sequenceNr() < sequenceNr;
+  }
+
+  /** Returns whether a span begins before this event, or the log was truncated after it. */
+  boolean hasDeadBatchesAround(long sequenceNr) {
+    return !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr
+        || cuts.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
+  }
+
+  /** Size of all spans. */
+  long bytes() {
+    return endPosition - firstPosition();
+  }
+
+  /** The offset at which a span begins; {@code endOffset} after the last one. */
+  long offsetOf(int span, long endOffset) {
+    return span == index.size() ? endOffset : index.point(span).offset();
   }
 
   /** Drops all batches; positions continue from the old end. */
@@ -138,14 +173,16 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
   }
 
   /**
-   * Where to start reading to find the first record with this timestamp or a later one; −1 if there
-   * is none.
+   * The offset from which to search for the first record with this timestamp or a later one; {@link
+   * Long#MAX_VALUE} if there is none.
    */
-  long sequenceNrForTimestamp(long timestamp) {
+  long offsetForTimestamp(long timestamp) {
     int span = index.firstAtOrAfter(timestamp);
     if (span < index.size()) {
-      return index.point(span).sequenceNr();
+      return index.point(span).offset();
     }
-    return newest.timestamp() >= timestamp && !index.isEmpty() ? index.last().sequenceNr() : -1;
+    return newest.timestamp() >= timestamp && !index.isEmpty()
+        ? index.last().offset()
+        : Long.MAX_VALUE;
   }
 }

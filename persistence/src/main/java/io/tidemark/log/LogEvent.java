@@ -55,8 +55,44 @@ public sealed interface LogEvent {
   /** All records from {@code endOffset} on were truncated. */
   record LogTruncated(long endOffset) implements LogEvent {}
 
-  /** All records were removed. The log is empty and starts again at {@code startOffset}. */
-  record LogRestarted(long startOffset) implements LogEvent {}
+  /**
+   * All records were removed. The log is empty and starts again at {@code startOffset}.
+   *
+   * @param cleanedHighWatermark that of the cleaned log which this log now copies; 0 for none
+   * @param tombstonesRemovedBelow the same log's {@link CleanedRange#tombstonesRemovedBelow}
+   */
+  record LogRestarted(long startOffset, long cleanedHighWatermark, long tombstonesRemovedBelow)
+      implements LogEvent {
+    public LogRestarted(long startOffset) {
+      this(startOffset, 0, 0);
+    }
+  }
+
+  /**
+   * An event of the cleaner. It changes which records a replica stores, but none of its offsets.
+   */
+  sealed interface OfCleaner extends LogEvent {}
+
+  /**
+   * A cleaning pass over the records before this event begins, and any earlier pass ends. The event
+   * begins a new file, so that the pass can free all earlier files.
+   *
+   * @param erases whether the write-ahead files with copies of earlier events are deleted, too
+   */
+  record CleaningStarted(boolean erases) implements OfCleaner {}
+
+  /** The running pass ends without a result. */
+  record CleaningStopped() implements OfCleaner {}
+
+  /**
+   * The next surviving batches of the running pass. Reads use none of them before the last event.
+   * The log ignores the event if a truncation has ended the pass meanwhile.
+   *
+   * @param writtenAt time on this replica's clock, ms since the epoch
+   * @param completed the result of the pass in its last event; null in all others
+   */
+  record BatchesCleaned(ParsedBatches content, long writtenAt, CleanedRange completed)
+      implements OfCleaner {}
 
   /** The high watermark, recorded while no records are appended. */
   record HighWatermarkCheckpointed(long highWatermark) implements LogEvent {}

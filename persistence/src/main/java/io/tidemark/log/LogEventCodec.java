@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.LogEvent.BatchesAppended;
+import io.tidemark.log.LogEvent.BatchesCleaned;
 import io.tidemark.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogEvent.LogRestarted;
@@ -37,6 +38,12 @@ public final class LogEventCodec {
   private static final byte VOTERS = 8;
   private static final byte SNAPSHOT_TAKEN = 9;
   private static final byte SNAPSHOT_INSTALLED = 10;
+  private static final byte CLEANING_STARTED = 11;
+  private static final byte CLEANED = 12;
+  private static final byte CLEANING_STOPPED = 13;
+
+  /** A kind of its own, because an older release must not take a half copy for a whole log. */
+  private static final byte COPY_STARTED = 14;
 
   private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
@@ -49,6 +56,9 @@ public final class LogEventCodec {
   public static int sizeOf(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
       return HEAD + 16 + appended.batches().remaining();
+    }
+    if (event instanceof BatchesCleaned cleaned) {
+      return HEAD + 9 + CleanedRange.BYTES + cleaned.content().buffer().remaining();
     }
     if (event instanceof VotersRecorded recorded) {
       return HEAD + VoterCodec.sizeOf(recorded.voters());
@@ -71,6 +81,15 @@ public final class LogEventCodec {
       put(out, EPOCH_STARTED, e, (f, it) -> f.putInt(it.epoch()).putLong(it.startOffset()));
     } else if (event instanceof LogTruncated e) {
       put(out, TRUNCATED, e, (f, it) -> f.putLong(it.endOffset()));
+    } else if (event instanceof LogEvent.CleaningStarted e) {
+      put(out, CLEANING_STARTED, e, (f, it) -> f.put((byte) (it.erases() ? 1 : 0)));
+    } else if (event instanceof LogEvent.CleaningStopped e) {
+      put(out, CLEANING_STOPPED, e, (f, it) -> {});
+    } else if (event instanceof BatchesCleaned e) {
+      put(out, CLEANED, e, LogEventCodec::putCleaned);
+      out.put(e.content().buffer().duplicate());
+    } else if (event instanceof LogRestarted e && e.cleanedHighWatermark() > 0) {
+      put(out, COPY_STARTED, e, LogEventCodec::putCopy);
     } else if (event instanceof LogRestarted e) {
       put(out, RESTARTED, e, (f, it) -> f.putLong(it.startOffset()));
     } else if (event instanceof HighWatermarkCheckpointed e) {
@@ -88,6 +107,18 @@ public final class LogEventCodec {
     } else {
       throw new IllegalArgumentException("no format for " + event);
     }
+  }
+
+  private static void putCleaned(ByteBuffer out, BatchesCleaned event) {
+    out.putLong(event.writtenAt()).put((byte) (event.completed() == null ? 0 : 1));
+    if (event.completed() != null) {
+      event.completed().put(out);
+    }
+  }
+
+  private static void putCopy(ByteBuffer out, LogRestarted event) {
+    out.putLong(event.startOffset()).putLong(event.cleanedHighWatermark());
+    out.putLong(event.tombstonesRemovedBelow());
   }
 
   private static <T> void put(
@@ -126,6 +157,10 @@ public final class LogEventCodec {
       NewerVersionException.check("log event", in.get(), VERSION);
       byte kind = in.get();
       LogEvent event = Fields.read(in, fields -> read(kind, fields));
+      if (event instanceof BatchesCleaned cleaned) {
+        return new BatchesCleaned(
+            new ParsedBatches(in.slice()), cleaned.writtenAt(), cleaned.completed());
+      }
       return event instanceof BatchesAppended head
           ? new BatchesAppended(
               new ParsedBatches(in.slice()), head.highWatermark(), head.appendedAt())
@@ -141,6 +176,11 @@ public final class LogEventCodec {
       case EPOCH_STARTED -> new LeaderEpochStarted(in.getInt(), in.getLong());
       case TRUNCATED -> new LogTruncated(in.getLong());
       case RESTARTED -> new LogRestarted(in.getLong());
+      case COPY_STARTED -> new LogRestarted(in.getLong(), in.getLong(), in.getLong());
+      case CLEANING_STARTED -> new LogEvent.CleaningStarted(in.get() != 0);
+      case CLEANING_STOPPED -> new LogEvent.CleaningStopped();
+      case CLEANED ->
+          new BatchesCleaned(NO_BATCHES, in.getLong(), in.get() == 0 ? null : CleanedRange.get(in));
       case HW_CHECKPOINTED -> new HighWatermarkCheckpointed(in.getLong());
       case START_ADVANCED -> new LogStartAdvanced(in.getLong());
       case VOTED -> new VoteRecorded(getVote(in));

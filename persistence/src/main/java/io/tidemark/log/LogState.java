@@ -27,6 +27,7 @@ import java.util.List;
  * @param highWatermark the last high watermark checkpoint, which may be older than the newest known
  *     high watermark
  * @param bytes total size of all batches that were ever appended
+ * @param layout the appended batches that no cleaning pass has replaced
  */
 public record LogState(
     long sequenceNr,
@@ -37,7 +38,8 @@ public record LogState(
     LeaderEpochs epochs,
     ProducerStates producers,
     QuorumLogState quorum,
-    Layout layout) {
+    Layout layout,
+    Cleaning cleaning) {
 
   public static final LogState EMPTY =
       new LogState(
@@ -49,7 +51,8 @@ public record LogState(
           LeaderEpochs.EMPTY,
           ProducerStates.EMPTY,
           QuorumLogState.NONE,
-          Layout.EMPTY);
+          Layout.EMPTY,
+          Cleaning.NONE);
 
   /** The vote of a quorum member. */
   public QuorumVote vote() {
@@ -90,7 +93,25 @@ public record LogState(
         epochs,
         producers.with(others),
         quorum,
-        layout);
+        layout,
+        cleaning);
+  }
+
+  public LogState with(Cleaning other) {
+    return with(sequenceNr, producers, layout, other);
+  }
+
+  /**
+   * Returns whether this log has copied only a part of a cleaned log. It then lacks records whose
+   * replacements it has not received, so its content never existed as a whole.
+   */
+  public boolean isHalfCopied() {
+    return endOffset < cleaning.highWatermark();
+  }
+
+  /** Returns whether files may contain removed records that only another sweep can erase. */
+  public boolean hasResidue() {
+    return startOffset > cleaning.range().start() || layout.hasDeadBatchesAround(cleaning.began());
   }
 
   public boolean isEmpty() {
@@ -121,18 +142,20 @@ public record LogState(
    * @param limit the maximum for the result
    */
   public long startAfterRetention(long retentionBytes, long oldestTimestamp, long limit) {
+    Layout cleaned = cleaning.layout();
+    long ofCleaned = retentionBytes < 0 ? -1 : Math.max(0, retentionBytes - layout.bytes());
+    long next = cleaned.offsetOf(cleaned.expiredSpans(ofCleaned, oldestTimestamp), cleaning.end());
     int expired = layout.expiredSpans(retentionBytes, oldestTimestamp);
-    if (expired == 0) {
-      return startOffset;
+    if (next == cleaning.end() && expired > 0) {
+      next = Math.max(next, layout.offsetOf(expired, endOffset));
     }
-    boolean all = expired == layout.index().size();
-    long next = all ? endOffset : layout.index().point(expired).offset();
     return Math.max(startOffset, Math.min(next, limit));
   }
 
-  /** The lowest sequence number of an event that reads of this log need. */
+  /** The lowest sequence number of an event that reads or a running pass need. */
   public long firstLiveSequenceNr() {
-    return layout.index().isEmpty() ? sequenceNr + 1 : layout.index().point(0).sequenceNr();
+    long first = layout.index().isEmpty() ? sequenceNr + 1 : layout.index().point(0).sequenceNr();
+    return Math.min(first, cleaning.firstLiveSequenceNr());
   }
 
   /**
@@ -140,7 +163,8 @@ public record LogState(
    * then take less than 1% of the log's size.
    */
   long bytesWorthASnapshot() {
-    long index = (long) OffsetIndex.POINT_BYTES * layout.index().size();
+    long spans = (long) layout.index().size() + cleaning.layout().index().size();
+    long index = OffsetIndex.POINT_BYTES * spans;
     long aborted = transactions().aborted().estimatedBytes();
     return Math.max(Layout.SMALLEST_SPAN, 100 * (index + aborted));
   }
@@ -149,7 +173,13 @@ public record LogState(
    * Size of the batches in events before {@link #firstLiveSequenceNr}, including deleted events.
    */
   public long deadBytes() {
-    return layout.firstPosition();
+    Cleaning.Running pass = cleaning.running();
+    return pass == null ? layout.firstPosition() + cleaning.deadBytes() : pass.deadBefore();
+  }
+
+  /** Size of the batches that reads can return, exact to one span. */
+  public long liveBytes() {
+    return layout.bytes() + cleaning.bytes();
   }
 
   /**
@@ -167,7 +197,15 @@ public record LogState(
     } else if (event instanceof LogTruncated truncated) {
       return truncate(truncated, seq);
     } else if (event instanceof LogRestarted restarted) {
-      return restart(restarted.startOffset(), LeaderEpochs.EMPTY, quorum, seq);
+      return restart(restarted, seq);
+    } else if (event instanceof LogEvent.CleaningStarted) {
+      Cleaning.Running pass =
+          new Cleaning.Running(seq, firstLiveSequenceNr(), deadBytes(), Layout.EMPTY);
+      return with(seq, producers, layout, cleaning.started(pass));
+    } else if (event instanceof LogEvent.CleaningStopped) {
+      return with(seq, producers, layout, cleaning.stopped());
+    } else if (event instanceof LogEvent.BatchesCleaned cleaned) {
+      return cleaned(cleaned, seq);
     } else if (event instanceof SnapshotTaken taken) {
       return snapshotTaken(taken, seq);
     } else if (event instanceof SnapshotInstalled installed) {
@@ -188,6 +226,28 @@ public record LogState(
     throw new IllegalStateException("unknown event " + event);
   }
 
+  private LogState cleaned(LogEvent.BatchesCleaned event, long seq) {
+    Cleaning next = cleaning.cleaned(event, seq);
+    if (next.pass() != seq) {
+      return with(seq, producers, layout, next);
+    }
+    long end = next.end();
+    require(cleaning.end() <= end && end <= next.highWatermark(), event);
+    require(
+        cleaning.highWatermark() <= next.highWatermark() && next.highWatermark() <= endOffset,
+        event);
+    return with(
+        seq,
+        producers.truncateFromStart(end),
+        layout.dropBefore(end, endOffset),
+        next.truncateFromStart(startOffset));
+  }
+
+  private LogState restart(LogRestarted event, long seq) {
+    return restart(event.startOffset(), LeaderEpochs.EMPTY, quorum, seq)
+        .with(cleaning.restarted(event, seq));
+  }
+
   private LogState restart(long start, LeaderEpochs newEpochs, QuorumLogState part, long seq) {
     return new LogState(
         seq,
@@ -198,7 +258,8 @@ public record LogState(
         newEpochs,
         ProducerStates.EMPTY,
         part,
-        layout.restart(seq));
+        layout.restart(seq),
+        cleaning);
   }
 
   private LogState snapshotTaken(SnapshotTaken event, long seq) {
@@ -217,7 +278,8 @@ public record LogState(
         epochs.truncateFromStart(start),
         producers,
         quorum.with(snapshot, before),
-        layout.truncateFromStart(start));
+        layout.truncateFromStart(start),
+        cleaning);
   }
 
   private LogState append(BatchesAppended event, long seq) {
@@ -239,16 +301,21 @@ public record LogState(
     }
     int size = event.batches().remaining();
     MaxTimestamp newest = MaxTimestamp.of(batches, event.appendedAt());
-    Layout newLayout = layout.append(batches.get(0).baseOffset(), seq, size, newest);
+    boolean behindPass = layout.lastSpanPrecedes(cleaning.lastEvent());
+    Layout newLayout = layout.append(batches.get(0).baseOffset(), seq, size, newest, behindPass);
     long hw = Math.max(start, Math.min(event.highWatermark(), end));
     QuorumLogState newQuorum = quorum.with(newVoters.committed(hw));
     return new LogState(
-        seq, start, end, hw, bytes + size, newEpochs, newProducers, newQuorum, newLayout);
+        seq, start, end, hw, bytes + size, newEpochs, newProducers, newQuorum, newLayout, cleaning);
   }
 
   private LogState truncate(LogTruncated event, long seq) {
     long end = event.endOffset();
     require(startOffset <= end && end <= endOffset, event);
+    if (end < cleaning.highWatermark()) {
+      // The cleaner has removed records because of others that are now lost.
+      return restart(new LogRestarted(startOffset), seq);
+    }
     if (end == endOffset) {
       // Only truncates the epochs: an epoch that started without a record has an entry at the
       // log's end.
@@ -263,7 +330,8 @@ public record LogState(
         epochs.truncateFromEnd(end),
         producers.truncateFromEnd(end),
         quorum.with(quorum.voterSets().truncateFromEnd(end)),
-        layout.truncateFromEnd(end, seq));
+        layout.truncateFromEnd(end, seq),
+        cleaning.stopped());
   }
 
   private LogState advanceStart(LogStartAdvanced event, long seq) {
@@ -278,16 +346,40 @@ public record LogState(
         epochs.truncateFromStart(start),
         producers.truncateFromStart(start),
         quorum,
-        layout.truncateFromStart(start));
+        layout.truncateFromStart(start),
+        cleaning.truncateFromStart(start));
   }
 
   private LogState with(long seq, long start, long end, long hw, LeaderEpochs newEpochs) {
-    return new LogState(seq, start, end, hw, bytes, newEpochs, producers, quorum, layout);
+    return new LogState(seq, start, end, hw, bytes, newEpochs, producers, quorum, layout, cleaning);
+  }
+
+  private LogState with(long seq, ProducerStates newProducers, Layout appended, Cleaning cleaned) {
+    return new LogState(
+        seq,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        newProducers,
+        quorum,
+        appended,
+        cleaned);
   }
 
   private LogState with(long seq, QuorumLogState newQuorum) {
     return new LogState(
-        seq, startOffset, endOffset, highWatermark, bytes, epochs, producers, newQuorum, layout);
+        seq,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        producers,
+        newQuorum,
+        layout,
+        cleaning);
   }
 
   private long clampHw(long hw) {

@@ -16,7 +16,10 @@ import java.util.Map;
  * Encodes a {@link LogState} for a snapshot: a version byte, then its {@link Fields}, big-endian.
  */
 final class LogStateCodec {
-  private static final byte VERSION = 1;
+  /** For a log that has had a cleaning pass. An older release would skip its cleaned part. */
+  private static final byte VERSION = 2;
+
+  private static final byte NEVER_CLEANED = 1;
 
   private LogStateCodec() {}
 
@@ -32,10 +35,23 @@ final class LogStateCodec {
         + producers
         + 33
         + sizeOf(state.quorum())
-        + (4 + state.layout().index().size() * OffsetIndex.POINT_BYTES)
-        + (4 + state.layout().cuts().list().size() * 16)
-        + 3 * 8
-        + TransactionsCodec.sizeOf(state.transactions());
+        + sizeOf(state.layout())
+        + TransactionsCodec.sizeOf(state.transactions())
+        + sizeOf(state.cleaning());
+  }
+
+  private static int sizeOf(Layout layout) {
+    return (4 + layout.index().size() * OffsetIndex.POINT_BYTES)
+        + (4 + layout.cuts().list().size() * 16)
+        + 3 * 8;
+  }
+
+  private static int sizeOf(Cleaning cleaning) {
+ if (cleaning.equals(Cleaning.NONE)) {
+ return 0;
+}
+    int running = cleaning.running() == null ? 0 : 3 * 8 + sizeOf(cleaning.running().written());
+    return sizeOf(cleaning.layout()) + CleanedRange.BYTES + 4 * 8 + 1 + running;
   }
 
   private static int sizeOf(QuorumLogState quorum) {
@@ -47,7 +63,8 @@ final class LogStateCodec {
   }
 
   static void encode(LogState state, ByteBuffer out) {
-    Fields.write(out.put(VERSION), state, LogStateCodec::put);
+    byte version = state.cleaning().equals(Cleaning.NONE) ? NEVER_CLEANED : VERSION;
+    Fields.write(out.put(version), state, LogStateCodec::put);
   }
 
   private static void put(ByteBuffer out, LogState state) {
@@ -68,18 +85,50 @@ final class LogStateCodec {
     }
     state.snapshot().put(out);
     out.putInt(state.quorum().startEpoch());
-    OffsetIndex index = state.layout().index();
+    put(out, state.layout());
+    TransactionsCodec.put(out, state.transactions());
+    if (!state.cleaning().equals(Cleaning.NONE)) {
+      put(out, state.cleaning());
+    }
+  }
+
+  private static void put(ByteBuffer out, Cleaning cleaning) {
+    put(out, cleaning.layout());
+    cleaning.range().put(out);
+    Cleaning.Running running = cleaning.running();
+    out.putLong(cleaning.began()).putLong(cleaning.pass()).put((byte) (running == null ? 0 : 1));
+    if (running != null) {
+      out.putLong(running.began()).putLong(running.pinned()).putLong(running.deadBefore());
+      put(out, running.written());
+    }
+    out.putLong(cleaning.lastEvent()).putLong(cleaning.deadBytes());
+  }
+
+  private static Cleaning cleaning(ByteBuffer in) {
+    return new Cleaning(
+        layout(in),
+        CleanedRange.get(in),
+        in.getLong(),
+        in.getLong(),
+        in.get() == 0
+            ? null
+            : new Cleaning.Running(in.getLong(), in.getLong(), in.getLong(), layout(in)),
+        in.getLong(),
+        in.getLong());
+  }
+
+  private static void put(ByteBuffer out, Layout layout) {
+    OffsetIndex index = layout.index();
     out.putInt(index.size());
     for (int i = 0; i < index.size(); i++) {
       OffsetIndex.Point point = index.point(i);
       out.putLong(point.offset()).putLong(point.sequenceNr());
       put(out.putLong(point.position()), point.newest());
     }
-    List<Cut> cuts = state.layout().cuts().list();
+    List<Cut> cuts = layout.cuts().list();
     out.putInt(cuts.size());
     cuts.forEach(cut -> out.putLong(cut.offset()).putLong(cut.firstLiveSequenceNr()));
-    put(out.putLong(state.layout().endPosition()), state.layout().newest());
-    TransactionsCodec.put(out, state.transactions());
+    put(out.putLong(layout.endPosition()), layout.newest());
   }
 
   private static void put(ByteBuffer out, MaxTimestamp newest) {
@@ -105,7 +154,8 @@ final class LogStateCodec {
    */
   static LogState decode(ByteBuffer in) {
     try {
-      NewerVersionException.check("log snapshot", in.get(), VERSION);
+      byte version = in.get();
+      NewerVersionException.check("log snapshot", version, VERSION);
       return Fields.read(
           in,
           f ->
@@ -118,8 +168,10 @@ final class LogStateCodec {
                       epochs(f),
                       producers(f),
                       quorum(f),
-                      layout(f))
-                  .with(f.hasRemaining() ? TransactionsCodec.get(f) : Transactions.NONE));
+                      layout(f),
+                      Cleaning.NONE)
+                  .with(f.hasRemaining() ? TransactionsCodec.get(f) : Transactions.NONE)
+                  .with(version == VERSION ? cleaning(f) : Cleaning.NONE));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }

@@ -201,6 +201,10 @@ public final class PartitionLog
     }
     reached(state);
     owner.tell(new Recovered(state));
+    if (state.cleaning().pass() > 0) {
+      // The process may have ended before it deleted the events that the last pass replaced.
+      context.getSelf().tell(new TakeSecondSnapshot());
+    }
   }
 
   private void reached(LogState state) {
@@ -257,15 +261,15 @@ public final class PartitionLog
   @Override
   public boolean shouldSnapshot(LogState state, LogEvent event, long sequenceNr) {
     if (event instanceof BatchesAppended appended) {
-      long before = state.bytes() - appended.batches().remaining();
-      long interval = SNAPSHOT_INTERVAL_BYTES;
-      while (interval < state.bytesWorthASnapshot()) {
-        interval *= 2;
-      }
-      return before / interval < state.bytes() / interval;
+      return endsInterval(state, state.bytes(), appended.batches().remaining());
+    }
+    Cleaning.Running pass = state.cleaning().running();
+    if (event instanceof LogEvent.BatchesCleaned cleaned && pass != null) {
+      return endsInterval(state, pass.written().bytes(), cleaned.content().buffer().remaining());
     }
 
     if (event instanceof LogStartAdvanced
+        || event instanceof LogEvent.OfCleaner
         || event instanceof LogRestarted
         || event instanceof SnapshotTaken
         || event instanceof SnapshotInstalled) {
@@ -274,5 +278,13 @@ public final class PartitionLog
     boolean second = secondSnapshotDue && event instanceof HighWatermarkCheckpointed;
     secondSnapshotDue &= !second;
     return second;
+  }
+
+  private static boolean endsInterval(LogState state, long total, int added) {
+    long interval = SNAPSHOT_INTERVAL_BYTES;
+    while (interval < state.bytesWorthASnapshot()) {
+      interval *= 2;
+    }
+    return (total - added) / interval < total / interval;
   }
 }

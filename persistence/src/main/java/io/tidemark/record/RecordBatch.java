@@ -292,6 +292,22 @@ public final class RecordBatch {
     return Collections.unmodifiableList(records);
   }
 
+  /**
+   * Returns whether the batch has a record at or after the offset, which must be in its range or
+   * before.
+   */
+  public boolean hasRecordFrom(long offset) {
+    if (recordCount() > Math.max(0, offset - baseOffset())) {
+      return true;
+    }
+    for (RecordReader record = reader(); record.next(); ) {
+      if (record.offset() >= offset) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Like {@link #records()}, but decodes each record only when it is needed. */
   public RecordReader reader() {
     return reader(DEFAULT_MAX_DECOMPRESSED_BYTES);

@@ -5,7 +5,6 @@ import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * Collects records into one batch. It writes them once, uncompressed, into an array that grows,
@@ -144,26 +143,11 @@ public final class RecordBatchBuilder {
       throw new IllegalStateException("cannot build a batch without records");
     }
     ByteBuffer batch = pack().detachBuffer();
-    int size = batch.limit();
-    batch
-        .putLong(baseOffset)
-        .putInt(size - BatchLayout.LENGTH_PREFIX)
-        .putInt(leaderEpoch)
-        .put(BatchLayout.MAGIC_V2)
-        .putInt(0)
-        .putShort((short) (compression.id() | attributeBits))
-        .putInt(count - 1)
-        .putLong(baseTimestamp)
-        .putLong(maxTimestamp)
-        .putLong(producerId)
-        .putShort(producerEpoch)
-        .putInt(baseSequence)
-        .putInt(count)
-        .rewind();
-    CRC32C crc = new CRC32C();
-    crc.update(
-        batch.array(), batch.arrayOffset() + BatchLayout.ATTRIBUTES, size - BatchLayout.ATTRIBUTES);
-    batch.putInt(BatchLayout.CRC, (int) crc.getValue());
+    new BatchHeader(batch)
+        .range(baseOffset, count - 1, leaderEpoch)
+        .records(count, baseTimestamp, maxTimestamp)
+        .producer(producerId, producerEpoch, baseSequence)
+        .seal(compression.id() | attributeBits);
     clear();
     return batch;
   }

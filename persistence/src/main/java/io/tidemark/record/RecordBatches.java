@@ -70,6 +70,21 @@ public final class RecordBatches {
     return batches;
   }
 
+  /** Returns the first batches that fit into the size, but at least one, without a copy. */
+  public static ByteBuffer atMost(ByteBuffer batches, int maxBytes) {
+    if (batches.remaining() <= maxBytes) {
+      return batches;
+    }
+    int bytes = 0;
+    for (RecordBatch batch : list(batches)) {
+      if (bytes > 0 && bytes + batch.sizeInBytes() > maxBytes) {
+        break;
+      }
+      bytes += batch.sizeInBytes();
+    }
+    return batches.slice(batches.position(), bytes);
+  }
+
   /**
    * Parses and validates a producer's batches before the leader appends them. Searches and
    * retention rely on a batch's header. So a batch whose header has another largest timestamp than

@@ -35,6 +35,7 @@ public final class RecordReader {
   private int offsetDelta = -1;
 
   private long timestampDelta;
+  private int bodyAt;
   private int keyAt;
   private int keyLength;
   private int valueAt;
@@ -89,6 +90,7 @@ public final class RecordReader {
               .formatted(delta, offsetDelta, lastOffsetDelta));
     }
     offsetDelta = delta;
+    bodyAt = position;
     keyLength = readLength(recordEnd, "key", ABSENT);
     keyAt = skip(keyLength);
     valueLength = readLength(recordEnd, "value", ABSENT);
@@ -137,6 +139,39 @@ public final class RecordReader {
   /** A new read-only view of the current value; null when it is absent. */
   public ByteBuffer value() {
     return view(valueAt, valueLength);
+  }
+
+  public boolean hasValue() {
+    return valueLength != ABSENT;
+  }
+
+  /** Size of the current record's key, value and headers, as they are encoded. */
+  public int bodyBytes() {
+    return position - bodyAt;
+  }
+
+  /** The current record's key, value and headers, as they are encoded. */
+  ByteBuffer body() {
+    return payload.slice(bodyAt, bodyBytes());
+  }
+
+  /**
+   * The value of the last header with this name; null without one, and empty if it has no value.
+   */
+  public ByteBuffer header(ByteBuffer name) {
+    ByteBuffer found = null;
+    int after = position;
+    position = headersAt;
+    for (int i = 0; i < headerCount; i++) {
+      int nameLength = readVarint(after);
+      int nameAt = skip(nameLength);
+      int length = Math.max(0, readVarint(after));
+      int at = skip(length);
+      if (nameLength == name.remaining() && view(nameAt, nameLength).equals(name)) {
+        found = view(at, length);
+      }
+    }
+    return found;
   }
 
   public List<Header> headers() {

@@ -43,7 +43,8 @@ class LargeLogTest {
         LeaderEpochs.EMPTY,
         ProducerStates.EMPTY,
         QuorumLogState.NONE,
-        layout);
+        layout,
+        Cleaning.NONE);
   }
 
   @ParameterizedTest
@@ -126,11 +127,11 @@ class LargeLogTest {
     long end = 10_240 * GIB / BATCH;
 
     for (long time = 0; time < end; time += 1_001) {
-      long early = time + 1 - layout.sequenceNrForTimestamp(time);
+      long early = time - layout.offsetForTimestamp(time);
 
       assertTrue(early >= 0 && early * BATCH <= Layout.LARGEST_SPAN, early + " events early");
     }
-    assertEquals(-1, layout.sequenceNrForTimestamp(end));
+    assertEquals(Long.MAX_VALUE, layout.offsetForTimestamp(end));
   }
 
   @ParameterizedTest

@@ -19,11 +19,13 @@ import akka.persistence.typed.PublishedEvent;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.journal.Storage;
+import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogEvent.LogTruncated;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import java.io.File;
@@ -36,6 +38,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +112,31 @@ class PartitionLogTest {
             });
 
     assertEquals(3, written.endOffset());
+    assertEquals(written, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  void a_cleaned_log_with_a_running_pass_survives_a_restart_and_its_replaced_events_are_deleted()
+      throws IOException {
+    ParsedBatches cleaned = new ParsedBatches(LogFixtures.batch(1, 0, 3));
+    CleanedRange range = new CleanedRange(0, 3, 3, 2, 1, new CleanedRange.Tombstones(2, 77));
+    LogState written =
+        inSystem(
+            kit -> {
+              Started log = start(kit);
+              log.persist(new LogEvent.LogRestarted(0, 3, 1));
+              log.persist(new BatchesAppended(cleaned, 3));
+              log.persist(new LogEvent.CleaningStarted(false));
+              log.persist(new LogEvent.CleaningStopped());
+              log.persist(new LogEvent.CleaningStarted(true));
+              LogState switched = log.persist(new LogEvent.BatchesCleaned(cleaned, 5, range));
+              SegmentLog files = Storage.get(kit.system()).logs().log("topic-0@1");
+              Awaitility.await().until(() -> files.deleted() == switched.sequenceNr() - 1);
+              log.persist(new LogEvent.CleaningStarted(false));
+              return log.persist(new LogEvent.BatchesCleaned(cleaned, 6, null));
+            });
+
+    assertEquals(range, written.cleaning().range());
     assertEquals(written, inSystem(kit -> start(kit).state()));
   }
 

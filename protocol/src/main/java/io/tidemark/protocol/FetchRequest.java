@@ -29,6 +29,8 @@ import java.util.UUID;
  *     to read from the leader, and for a follower
  * @param zeroCopy whether the answer may have {@link FetchResponse#regions}. A port of the broker
  *     sets it; it is never sent
+ * @param untilRecord whether the answer may exceed maxBytes until it has a record, because some of
+ *     Kafka's clients hang at removed offsets. The port for them sets it; it is never sent
  */
 public record FetchRequest(
     int replicaId,
@@ -46,7 +48,8 @@ public record FetchRequest(
     long highWatermark,
     String rack,
     IsolationLevel isolation,
-    boolean zeroCopy)
+    boolean zeroCopy,
+    boolean untilRecord)
     implements ReplicaRequest<FetchResponse> {
 
   public static final int CONSUMER = -1;
@@ -83,6 +86,7 @@ public record FetchRequest(
         highWatermark,
         rack,
         IsolationLevel.READ_UNCOMMITTED,
+        false,
         false);
   }
 
@@ -141,7 +145,8 @@ public record FetchRequest(
         highWatermark,
         readersRack,
         level,
-        inFiles);
+        inFiles,
+        untilRecord);
   }
 
   public boolean readsCommitted() {

@@ -1,6 +1,7 @@
 package io.tidemark.protocol;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.Cleaning;
 import io.tidemark.log.LogState;
 import io.tidemark.record.FileRegion;
 import java.nio.ByteBuffer;
@@ -18,6 +19,7 @@ import java.util.List;
  * @param records whole v2 batches; must never be written to
  * @param regions the batches in their files, instead of {@code records}; only for a request with
  *     {@code zeroCopy}. The client receives them as {@code records}
+ * @param cleaned the cleaned part of the log that the records come from
  */
 public record FetchResponse(
     ErrorCode error,
@@ -29,7 +31,8 @@ public record FetchResponse(
     List<AbortedTransaction> abortedTransactions,
     int preferredReadReplica,
     ByteBuffer records,
-    List<FileRegion> regions)
+    List<FileRegion> regions,
+    Cleaned cleaned)
     implements ReplicaResponse {
 
   /** An answer with its records in memory. */
@@ -53,7 +56,31 @@ public record FetchResponse(
         abortedTransactions,
         preferredReadReplica,
         records,
-        List.of());
+        List.of(),
+        Cleaned.NONE);
+  }
+
+  /**
+   * Identifies the cleaned part of a replica's log. A reader that is below its high watermark may
+   * have missed removed records, and the part changes with each pass.
+   *
+   * @param highWatermark the cleaned high watermark; 0 for a log that was never cleaned
+   * @param pass comparable only with other answers of the same replica
+   * @param tombstonesRemovedBelow a reader at or above this offset has missed no deletion
+   * @param end no record below this offset is replaced by another one below it; 0 when unknown
+   */
+  public record Cleaned(long highWatermark, long pass, long tombstonesRemovedBelow, long end) {
+    public static final Cleaned NONE = new Cleaned(0, 0, 0, 0);
+
+    static Cleaned of(Cleaning part) {
+      return part.highWatermark() == 0
+          ? NONE
+          : new Cleaned(
+              part.highWatermark(),
+              part.pass(),
+              part.range().tombstonesRemovedBelow(),
+              part.range().firstDirty());
+    }
   }
 
   /** The end of the highest epoch that both logs may have in common. */
@@ -106,7 +133,24 @@ public record FetchResponse(
         leader,
         List.of(),
         -1,
-        NO_RECORDS);
+        NO_RECORDS,
+        List.of(),
+        Cleaned.of(log.cleaning()));
+  }
+
+  public FetchResponse with(Cleaned part) {
+    return new FetchResponse(
+        error,
+        highWatermark,
+        lastStableOffset,
+        logStartOffset,
+        diverging,
+        currentLeader,
+        abortedTransactions,
+        preferredReadReplica,
+        records,
+        regions,
+        part);
   }
 
   public FetchResponse divergingAt(int epoch, long endOffset) {
@@ -120,7 +164,8 @@ public record FetchResponse(
         abortedTransactions,
         preferredReadReplica,
         records,
-        regions);
+        regions,
+        cleaned);
   }
 
   /** Returns the answer with a closer replica for the reader. */
@@ -135,7 +180,8 @@ public record FetchResponse(
         abortedTransactions,
         replica,
         records,
-        regions);
+        regions,
+        cleaned);
   }
 
   public FetchResponse withRecords(ByteBuffer newRecords) {
@@ -152,7 +198,9 @@ public record FetchResponse(
         currentLeader,
         aborted,
         preferredReadReplica,
-        newRecords);
+        newRecords,
+        List.of(),
+        cleaned);
   }
 
   public FetchResponse withRegions(List<FileRegion> stored) {
@@ -166,7 +214,8 @@ public record FetchResponse(
         abortedTransactions,
         preferredReadReplica,
         NO_RECORDS,
-        stored);
+        stored,
+        cleaned);
   }
 
   /** The size of the batches, wherever they are. */

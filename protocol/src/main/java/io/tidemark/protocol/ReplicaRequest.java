@@ -19,6 +19,7 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
         FetchSnapshotRequest,
         ForwardedRequest,
         WriteMarkerRequest,
+        CompactRequest,
         DescribeProducersRequest {
 
   PartitionId partition();

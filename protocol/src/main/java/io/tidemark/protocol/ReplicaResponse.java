@@ -9,4 +9,5 @@ public sealed interface ReplicaResponse extends Response
         DeleteRecordsResponse,
         FetchSnapshotResponse,
         TransactionResponse,
+        CompactResponse,
         DescribeProducersResponse {}

@@ -1,6 +1,8 @@
 package io.tidemark.wire;
 
 import io.tidemark.protocol.CborCodec;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
@@ -73,6 +75,8 @@ record WireCodec<T>(
           cbor('T', CoordinatorRequest.class),
           cbor('t', TransactionResponse.class),
           cbor('M', WriteMarkerRequest.class),
+          of('K', CompactRequest.class, WireFormat::put, WireFormat::compactRequest),
+          of('k', CompactResponse.class, WireFormat::put, WireFormat::compactResponse),
           cbor('R', DescribeProducersRequest.class),
           cbor('r', DescribeProducersResponse.class));
 

@@ -1,5 +1,7 @@
 package io.tidemark.wire;
 
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.CompactResponse;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.Voter;
 import io.tidemark.protocol.DeleteRecordsRequest;
@@ -71,6 +73,7 @@ final class WireFormat {
         in.getLong(),
         text(in),
         EnumCodes.isolation(in.get()),
+        false,
         false);
   }
 
@@ -85,6 +88,15 @@ final class WireFormat {
     out.putInt(r.abortedTransactions().size());
     r.abortedTransactions().forEach(t -> out.putLong(t.producerId()).putLong(t.firstOffset()));
     out.putInt(r.preferredReadReplica());
+    FetchResponse.Cleaned cleaned = r.cleaned();
+    boolean isCleaned = !cleaned.equals(FetchResponse.Cleaned.NONE);
+ out.put((byte) (isCleaned ? 1 : 0));
+ if (isCleaned) {
+      out.putLong(cleaned.highWatermark())
+          .putLong(cleaned.pass())
+          .putLong(cleaned.tombstonesRemovedBelow())
+          .putLong(cleaned.end());
+    }
   }
 
   static FetchResponse fetchResponse(ByteBuffer in) {
@@ -97,7 +109,10 @@ final class WireFormat {
         leader(in),
         aborted(in),
         in.getInt(),
-        NOTHING);
+        NOTHING,
+        List.of(),
+        in.hasRemaining() && in.get() != 0 ? new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong())
+            : FetchResponse.Cleaned.NONE);
   }
 
   private static List<AbortedTransaction> aborted(ByteBuffer in) {
@@ -245,6 +260,25 @@ final class WireFormat {
 
   static DeleteRecordsResponse deleteRecordsResponse(ByteBuffer in) {
     return new DeleteRecordsResponse(error(in), in.getLong(), leader(in));
+  }
+
+  static void put(ByteBuffer out, CompactRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch());
+  }
+
+  static CompactRequest compactRequest(ByteBuffer in) {
+    return new CompactRequest(partition(in), in.getInt());
+  }
+
+  static void put(ByteBuffer out, CompactResponse r) {
+    put(out, r.error());
+    put(out, r.message());
+    put(out.putLong(r.freedBytes()).putLong(r.remainingBytes()), r.currentLeader());
+  }
+
+  static CompactResponse compactResponse(ByteBuffer in) {
+    return new CompactResponse(error(in), text(in), in.getLong(), in.getLong(), leader(in));
   }
 
   static void put(ByteBuffer out, String text) {

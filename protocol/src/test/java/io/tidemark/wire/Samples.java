@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 final class Samples {
   private static final Map<String, Object> NEVER_SENT =
-      Map.of("zeroCopy", false, "checked", false, "regions", List.of());
+      Map.of("zeroCopy", false, "untilRecord", false, "checked", false, "regions", List.of());
 
   private final ActorRef<?> ref;
 

@@ -179,8 +179,7 @@ final class ReplicaViews {
             maxBatchBytes(image, config),
             config.retentionBytes(),
             config.retentionMs(),
-            config.timestamps(),
-            TopicName.isInternal(topic.name())),
+config.timestamps(), TopicName.isInternal(topic.name()), config.compaction()),
         peers);
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.metadata;
 
 import io.tidemark.wire.WireSerializer;
+import io.tidemark.log.compaction.CompactionSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +21,7 @@ import java.util.regex.Pattern;
  * @param retentionBytes minimum size of the records that each partition keeps; {@link #UNLIMITED}
  *     keeps all
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
+ * @param compaction null if the topic is not compacted
  */
 public record TopicConfig(
     int minInsyncReplicas,
@@ -27,7 +29,7 @@ public record TopicConfig(
     int maxMessageBytes,
     long retentionBytes,
     long retentionMs,
-    TimestampRules timestamps) {
+TimestampRules timestamps, CompactionSettings compaction) {
 
   public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
   public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
@@ -39,7 +41,15 @@ public record TopicConfig(
   public static final String TIMESTAMP_BEFORE_MAX = "message-timestamp-before-max";
   public static final String TIMESTAMP_TYPE = "message-timestamp-type";
   public static final String CLEANUP_POLICY = "cleanup-policy";
+  public static final String DELETE_RETENTION = "delete.retention.ms";
+  public static final String MIN_CLEANABLE_DIRTY_RATIO = "min.cleanable.dirty.ratio";
+  public static final String MIN_COMPACTION_LAG = "min.compaction.lag.ms";
+  public static final String MAX_COMPACTION_LAG = "max.compaction.lag.ms";
   public static final long UNLIMITED = -1;
+
+  /** The settings of compaction. They have the same names and values as in Kafka. */
+  public static final Set<String> COMPACTION =
+      Set.of(DELETE_RETENTION, MIN_CLEANABLE_DIRTY_RATIO, MIN_COMPACTION_LAG, MAX_COMPACTION_LAG);
 
   /** Settings that Kafka's programs give their topics. They are stored, and have no effect. */
   public static final Set<String> WITHOUT_EFFECT =
@@ -48,7 +58,7 @@ public record TopicConfig(
           "compression.lz4.level",
           "compression.type",
           "compression.zstd.level",
-          "delete.retention.ms",
+          
           "errors.deadletterqueue.group.enable",
           "file.delete.delay.ms",
           "flush.messages",
@@ -58,10 +68,10 @@ public record TopicConfig(
           "leader.replication.throttled.replicas",
           "local.retention.bytes",
           "local.retention.ms",
-          "max.compaction.lag.ms",
+          
           "max.decompressed.message.bytes",
-          "min.cleanable.dirty.ratio",
-          "min.compaction.lag.ms",
+          
+          
           "preallocate",
           "remote.copy.lag.bytes",
           "remote.copy.lag.ms",
@@ -97,7 +107,7 @@ public record TopicConfig(
           "h", TimeUnit.HOURS,
           "d", TimeUnit.DAYS);
 
-  /** For a topic that keeps the producers' timestamps. */
+  /** For a topic that keeps the producers' timestamps and is not compacted. */
   public TopicConfig(
       int minInsyncReplicas,
       boolean uncleanLeaderElection,
@@ -111,7 +121,7 @@ public record TopicConfig(
         maxMessageBytes,
         retentionBytes,
         retentionMs,
-        TimestampRules.upTo(timestampAfterMaxMs));
+TimestampRules.upTo(timestampAfterMaxMs), null);
   }
 
   /**
@@ -122,10 +132,47 @@ public record TopicConfig(
     for (Map.Entry<String, String> entry : new TreeMap<>(configs).entrySet()) {
       parsed = parsed.with(entry.getKey(), entry.getValue());
     }
-    // There is no compaction. Keeping every record also keeps the last one of each key.
-    return keepsEveryRecord(configs) || "".equals(configs.get(CLEANUP_POLICY))
-        ? parsed.with(RETENTION_BYTES, NO_LIMIT).with(RETENTION_TIME, NO_LIMIT)
-        : parsed;
+    CompactionSettings compaction = compactionOf(configs);
+    String policy = configs.getOrDefault(CLEANUP_POLICY, "delete");
+    boolean deletes = policy.contains("delete");
+    return new TopicConfig(
+        parsed.minInsyncReplicas,
+        parsed.uncleanLeaderElection,
+        parsed.maxMessageBytes,
+        deletes ? parsed.retentionBytes : UNLIMITED,
+        deletes ? parsed.retentionMs : UNLIMITED,
+        parsed.timestamps,
+        policy.contains("compact") ? compaction : null);
+  }
+
+  private static CompactionSettings compactionOf(Map<String, String> configs) {
+    CompactionSettings defaults = CompactionSettings.DEFAULT;
+    long minLag = millis(configs, MIN_COMPACTION_LAG, 0, defaults.minLagMs());
+    String ratio = configs.get(MIN_CLEANABLE_DIRTY_RATIO);
+    return new CompactionSettings(
+        millis(configs, DELETE_RETENTION, 0, defaults.deleteRetentionMs()),
+        ratio == null ? defaults.minCleanableDirtyRatio() : ratio(MIN_CLEANABLE_DIRTY_RATIO, ratio),
+        minLag,
+        millis(configs, MAX_COMPACTION_LAG, Math.max(1, minLag), defaults.maxLagMs()));
+  }
+
+  private static long millis(Map<String, String> configs, String key, long least, long absent) {
+    return configs.containsKey(key)
+        ? number(key, configs.get(key), least, Long.MAX_VALUE, "")
+        : absent;
+  }
+
+  private static double ratio(String key, String value) {
+    String allowed = "a number from 0 to 1";
+    try {
+      double ratio = Double.parseDouble(value);
+      if (!(ratio >= 0 && ratio <= 1)) {
+        throw refused(key, value, allowed);
+      }
+      return ratio;
+    } catch (NumberFormatException e) {
+      throw refused(key, value, allowed);
+    }
   }
 
   /** Returns whether these settings ask for compaction instead of retention. */
@@ -189,11 +236,11 @@ public record TopicConfig(
         largest,
         bytes,
         ms,
-        new TimestampRules(beforeMax, afterMax, logAppendTime));
+        new TimestampRules(beforeMax, afterMax, logAppendTime), null);
   }
 
   private static void requireKnown(String key, String value) {
-    if (!WITHOUT_EFFECT.contains(key)) {
+    if (!WITHOUT_EFFECT.contains(key) && !COMPACTION.contains(key)) {
       throw refused(
           "unknown setting " + key,
           value,
@@ -205,9 +252,7 @@ public record TopicConfig(
               RETENTION_BYTES,
               RETENTION_TIME,
               TIMESTAMP_AFTER_MAX,
-              TIMESTAMP_BEFORE_MAX,
-              TIMESTAMP_TYPE,
-              CLEANUP_POLICY));
+TIMESTAMP_BEFORE_MAX, TIMESTAMP_TYPE, CLEANUP_POLICY, DELETE_RETENTION, MIN_CLEANABLE_DIRTY_RATIO, MIN_COMPACTION_LAG, MAX_COMPACTION_LAG));
     }
   }
 

@@ -61,7 +61,8 @@ final class DelayedReads {
                 log,
                 false,
                 request.readsCommitted(),
-                request.zeroCopy())
+                request.zeroCopy(),
+                request.untilRecord())
             : new Answer(fetch.token(), head));
   }
 

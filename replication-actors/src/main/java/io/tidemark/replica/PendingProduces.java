@@ -211,6 +211,8 @@ final class PendingProduces {
       pendingBytes -= appended.batches().remaining();
     } else if (event instanceof LogEvent.LogStartAdvanced advanced) {
       producers = producers.truncateFromStart(advanced.startOffset());
+    } else if (event instanceof LogEvent.BatchesCleaned) {
+      producers = producers.truncateFromStart(writer.log().cleaning().end());
     }
   }
 

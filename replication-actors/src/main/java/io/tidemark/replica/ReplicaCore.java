@@ -6,6 +6,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
+import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
@@ -40,6 +41,13 @@ public class ReplicaCore {
   private final ReplicaSettings settings;
   private final Throttle throttle;
   private LogWriter writer;
+
+  /** Null until the log is recovered. */
+  private Compaction compaction;
+
+  /** See {@link ReplicaInput.LimitCompaction}; −1 before the first one. */
+  private long compactionLimit = -1;
+
   private PartitionView view;
   private Role role = Idle.UNATTACHED;
   private long highWatermark;
@@ -77,6 +85,14 @@ public class ReplicaCore {
       if (role instanceof PartitionLeaderCore leading) {
         leading.checkRetention(check.wallClockMs(), step);
       }
+    } else if (input instanceof ReplicaInput.CheckCompaction check) {
+      if (mayCompact()) {
+        compaction.check(check, step);
+      }
+    } else if (input instanceof ReplicaInput.Cleaned cleaned) {
+      compaction.cleaned(cleaned, step);
+    } else if (input instanceof ReplicaInput.LimitCompaction limit) {
+      compactionLimit = limit.offset();
     } else if (input instanceof ReplicaInput.IsrAnswered answer) {
       if (role instanceof PartitionLeaderCore leading) {
         leading.isrAnswered(answer.requestId(), answer.error(), answer.state(), step);
@@ -106,10 +122,18 @@ public class ReplicaCore {
     if (role instanceof PartitionFollowerCore following) {
       following.answerReaders(step);
     }
+    if (mayCompact()) {
+      compaction.advance(view, highWatermark, compactionLimit, step);
+    }
+  }
+
+  private boolean mayCompact() {
+    return compaction != null && view != null && role != Idle.ENDED;
   }
 
   private void recovered(LogState log, Step step) {
     writer = new LogWriter(log);
+    compaction = new Compaction(writer, throttle.cleaning(), settings.retentionCheckMs());
     highWatermark = log.highWatermark();
     nextCheckpoint = step.now() + CHECKPOINT_INTERVAL_NANOS;
     if (view != null && role != Idle.ENDED) {
@@ -118,11 +142,12 @@ public class ReplicaCore {
   }
 
   private void persisted(LogState log, Step step) {
-    long endBefore = writer.log().endOffset();
+    LogState before = writer.log();
     LogEvent event = writer.persisted(log, step);
     if (event instanceof LogTruncated) {
-      truncatedRecords += endBefore - log.endOffset();
+      truncatedRecords += before.endOffset() - log.endOffset();
     }
+    compaction.persisted(event, before, step);
     if (role instanceof Active active) {
       active.persisted(event, step);
     } else if (role == Idle.AWAITING_WRITE) {
@@ -134,6 +159,11 @@ public class ReplicaCore {
   private void end(String message, Step step) {
     endRole(message, step);
     role = Idle.ENDED;
+    if (writer != null) {
+      writer.close();
+      compaction.releaseTurn();
+      compaction.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);
+    }
   }
 
   /**
@@ -163,10 +193,16 @@ public class ReplicaCore {
     }
   }
 
-  /** Releases the replica's turn to catch up, because its actor may end without further inputs. */
+  /**
+   * Releases the replica's turns to catch up and to clean, because its actor may end without
+   * further inputs.
+   */
   public void close() {
     if (role instanceof PartitionFollowerCore following) {
       following.releaseTurn();
+    }
+    if (compaction != null) {
+      compaction.releaseTurn();
     }
   }
 
@@ -180,11 +216,16 @@ public class ReplicaCore {
   }
 
   private void takeRole(Step step) {
+    if (!writer.isBusy() && writer.log().isHalfCopied()) {
+      // Only the leader that began the copy could complete it, and it must not be served as a log.
+      writer.write(new LogEvent.LogRestarted(writer.log().startOffset()), step);
+    }
     if (writer.isBusy()) {
       role = Idle.AWAITING_WRITE;
       return;
     }
     LogState log = writer.log();
+    highWatermark = Math.max(highWatermark, log.cleaning().highWatermark());
     highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
     PartitionState state = view.state();
     if (state.leader() == self) {
@@ -226,6 +267,12 @@ public class ReplicaCore {
 
   private void asked(ReplicaInput.Asked ask, Step step) {
     ReplicaRequest<?> request = ask.request();
+    if (request instanceof CompactRequest
+        && request.partition().equals(partition)
+        && mayCompact()) {
+      compaction.request(ask.token(), step);
+      return;
+    }
     // The topic's ID counts too, because a topic that was created again is a different one.
     if (role instanceof PartitionLeaderCore leading && request.partition().equals(partition)) {
       leading.asked(ask, step);
@@ -279,6 +326,7 @@ public class ReplicaCore {
   /** When {@link ReplicaInput.TimePassed} is due, on the clock of {@code now}. */
   public long nextDeadline(long now) {
     long next = role instanceof Active active ? active.nextDeadline(now) : Long.MAX_VALUE;
+    next = mayCompact() ? Math.min(next, compaction.nextDeadline()) : next;
     return isCheckpointDue() && !writer.isBusy() ? Math.min(next, nextCheckpoint) : next;
   }
 
@@ -298,6 +346,15 @@ public class ReplicaCore {
 
   public long highWatermark() {
     return highWatermark;
+  }
+
+  public CompactionStatus compactionStatus() {
+    return compaction == null ? CompactionStatus.NONE : compaction.status();
+  }
+
+  /** The epoch by which an unclean election ranks this log. A half copy counts as an empty log. */
+  public int lastEpoch() {
+    return log().isHalfCopied() ? -1 : log().lastEpoch();
   }
 
   /** Number of records that were truncated since the start, to follow leaders. */

@@ -3,8 +3,11 @@ package io.tidemark.replica;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import java.util.UUID;
 
 /** An input of a replica. */
 public sealed interface ReplicaInput {
@@ -44,6 +47,37 @@ public sealed interface ReplicaInput {
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    */
   record CheckRetention(long wallClockMs) implements ReplicaInput {}
+
+  /**
+   * The answer to {@code ReplicaEffect.CheckCompaction}.
+   *
+   * @param wallClockMs ms since the epoch, comparable with records' timestamps
+   * @param salt secret and random, for the hashes of keys
+   */
+  record CheckCompaction(long wallClockMs, Disk disk, UUID salt) implements ReplicaInput {}
+
+  /**
+   * The space on the replica's disk.
+   *
+   * @param freeBytes without the reserve for snapshots and deletions
+   * @param nearlyFull whether the node rejects records
+   */
+  record Disk(long freeBytes, boolean nearlyFull) {}
+
+  /**
+   * The result of {@code ReplicaEffect.Clean}.
+   *
+   * @param progress null if the step failed
+   * @param failure why it failed; otherwise null
+   */
+  record Cleaned(Cleaner cleaner, CleanerProgress progress, String failure, Disk disk)
+      implements ReplicaInput {}
+
+  /**
+   * From now on, records at or above this offset stay and replace nothing, because a reader on this
+   * node still needs them. An internal topic is not cleaned before its first limit.
+   */
+  record LimitCompaction(long offset) implements ReplicaInput {}
 
   /** An answer with the ID of its request. */
   record Answered(long requestId, ReplicaResponse response) implements ReplicaInput {}

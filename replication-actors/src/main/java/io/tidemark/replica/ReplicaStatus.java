@@ -14,4 +14,16 @@ public record ReplicaStatus(
     long endOffset,
     long highWatermark,
     String failure,
-    boolean damaged) {}
+    boolean damaged,
+    CompactionStatus compaction) {
+  /** A replica that is not compacted. */
+  public ReplicaStatus(
+      PartitionId partition,
+      long startOffset,
+      long endOffset,
+      long highWatermark,
+      String failure,
+      boolean damaged) {
+    this(partition, startOffset, endOffset, highWatermark, failure, damaged, CompactionStatus.NONE);
+  }
+}

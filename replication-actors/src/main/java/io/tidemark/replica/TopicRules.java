@@ -1,6 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.metadata.TimestampRules;
+import io.tidemark.log.compaction.CompactionSettings;
 
 /**
  * The settings of a topic that its replicas need.
@@ -11,17 +12,17 @@ import io.tidemark.metadata.TimestampRules;
  *     keeps all
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
  * @param internal whether only the brokers' coordinators can write to the topic
+ * @param compaction null if the topic is not compacted
  */
 public record TopicRules(
     int minInsyncReplicas,
     int maxBatchBytes,
     long retentionBytes,
     long retentionMs,
-    TimestampRules timestamps,
-    boolean internal) {
+TimestampRules timestamps, boolean internal, CompactionSettings compaction) {
   public static final long UNLIMITED = -1;
 
-  /** For a topic that keeps the producers' timestamps. */
+  /** For a topic that keeps the producers' timestamps and is not compacted. */
   public TopicRules(
       int minInsyncReplicas,
       int maxBatchBytes,
@@ -34,8 +35,7 @@ public record TopicRules(
         maxBatchBytes,
         retentionBytes,
         retentionMs,
-        TimestampRules.upTo(timestampAfterMaxMs),
-        internal);
+        TimestampRules.upTo(timestampAfterMaxMs), internal, null);
   }
 
   /** Rules without retention limits. */

@@ -85,6 +85,9 @@ public final class FollowerCore {
 
   private long aheadDeadline;
 
+  /** The leader's cleaning pass whose result this follower copies; −1 for none. */
+  private long copiedPass = -1;
+
   /**
    * @param firstRequestId higher than all earlier request IDs of this replica
    */
@@ -178,6 +181,10 @@ public final class FollowerCore {
           refuse("a log start offset above the high watermark", step);
           return;
         }
+        if (response.cleaned().highWatermark() > response.highWatermark()) {
+          refuse("a cleaned high watermark above the high watermark", step);
+          return;
+        }
         FetchResponse.Diverging diverging = response.diverging();
         if (diverging != null) {
           truncate(diverging.epoch(), diverging.endOffset(), response.logStartOffset(), step);
@@ -208,7 +215,7 @@ public final class FollowerCore {
     if (catchUp != null) {
       catchUp.received(response.records().remaining(), step.now());
     }
-    if (advanceStart(step)) {
+    if (beginCopy(response.cleaned(), step) || advanceStart(step)) {
       return;
     }
     FollowerLogRules.Checked checked =
@@ -240,6 +247,28 @@ public final class FollowerCore {
       waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
       fetch(step);
     }
+  }
+
+  /**
+   * Below its cleaned high watermark, the leader may have removed tombstones and markers that this
+   * log lacks. So a log that ends there is dropped, and copies the whole result of one pass.
+   */
+  private boolean beginCopy(FetchResponse.Cleaned cleaned, Step step) {
+    LogState log = writer.log();
+    if (log.endOffset() >= cleaned.highWatermark()
+        || log.isHalfCopied() && copiedPass == cleaned.pass()) {
+      return false;
+    }
+    copiedPass = cleaned.pass();
+    step.add(
+        new Report(
+            !log.isEmpty(),
+            "copying the whole log from broker %d, which has compacted it up to offset %d; this log ended at %d"
+                .formatted(who.leader(), cleaned.highWatermark(), log.endOffset())));
+    write(
+        new LogRestarted(leaderStart, cleaned.highWatermark(), cleaned.tombstonesRemovedBelow()),
+        step);
+    return true;
   }
 
   /**

@@ -104,7 +104,8 @@ public final class FollowerLogRules {
     if (batch.leaderEpoch() > ownEpoch) {
       return "batch with epoch " + batch.leaderEpoch() + " from a leader with epoch " + ownEpoch;
     }
-    if (batch.recordCount() != batch.lastOffsetDelta() + 1) {
+    if (batch.recordCount() != batch.lastOffsetDelta() + 1
+        && batch.nextOffset() > log.cleaning().highWatermark()) {
       return "batch at offset " + batch.baseOffset() + " has a gap";
     }
     batch.validate();

@@ -353,7 +353,8 @@ public final class LeaderCore {
               writer.log(),
               replicationQuota(request) != null,
               request.readsCommitted(),
-              request.zeroCopy()));
+              request.zeroCopy(),
+              request.untilRecord()));
       return;
     }
     if (request.isFromReplica()) {

@@ -63,6 +63,12 @@ public final class LogWriter {
     return inFlight != null;
   }
 
+  /** Returns whether an event of the cleaner is queued or in flight. */
+  public boolean hasCleanerEvent() {
+    return inFlight instanceof LogEvent.OfCleaner
+        || queue.stream().anyMatch(LogEvent.OfCleaner.class::isInstance);
+  }
+
   /** Writes the event after all earlier ones. */
   public void write(LogEvent event, Step step) {
     queue.add(event);
@@ -82,8 +88,18 @@ public final class LogWriter {
     return written;
   }
 
-  /** Drops the events that have not been started, because their role has ended. */
+  /**
+   * Drops the events that have not been started, because their role has ended. A cleaning pass
+   * continues.
+   */
   public void dropQueued() {
+    queue.removeIf(event -> !(event instanceof LogEvent.OfCleaner));
+  }
+
+  /**
+   * Drops all events that have not been started, because the log has failed or is being deleted.
+   */
+  public void close() {
     queue.clear();
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.replication;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.FetchResponse;
@@ -40,7 +41,8 @@ public sealed interface ReplicaEffect {
       LogState log,
       boolean throttled,
       boolean readsCommitted,
-      boolean zeroCopy)
+      boolean zeroCopy,
+      boolean untilRecord)
       implements ReplicaEffect {
     /** Bounds the search for aborted transactions. */
     private static final int REGION_OFFSETS = 50_000;
@@ -58,7 +60,9 @@ public sealed interface ReplicaEffect {
       return readsCommitted ? near : limit;
     }
 
-    public FetchResponse answerWith(ByteBuffer records) {
+    /** A read continues until it has a record, but a larger answer may not fit into a message. */
+    public FetchResponse answerWith(ByteBuffer read) {
+      ByteBuffer records = untilRecord ? read : RecordBatches.atMost(read, maxBytes);
       return readsCommitted
           ? AbortedRecords.name(head, records, log.transactions().aborted())
           : head.withRecords(records);
@@ -75,6 +79,17 @@ public sealed interface ReplicaEffect {
           : answerWith(whole);
     }
 
+    /**
+     * Corrects the result of a slow read. If a cleaning pass has replaced the events meanwhile, the
+     * offset still exists, and the reader must only fetch again.
+     *
+     * @param now the log after the read
+     */
+    public FetchResponse checked(FetchResponse response, LogState now) {
+      boolean replaced = now.cleaning().pass() != log.cleaning().pass();
+      return replaced && response.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? head : response;
+    }
+
     public FetchResponse failed(ErrorCode error) {
       FetchResponse.CurrentLeader leader = head.currentLeader();
       return FetchResponse.failed(error, leader.leaderId(), leader.leaderEpoch());
@@ -87,7 +102,19 @@ public sealed interface ReplicaEffect {
    */
   record FindAndAnswer(
       long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
-      implements ReplicaEffect {}
+      implements ReplicaEffect {
+    /**
+     * Corrects the result of a slow search. It may have missed events that a cleaning pass has
+     * replaced.
+     *
+     * @param now the log after the search
+     */
+    public ListOffsetsResponse checked(ListOffsetsResponse response, LogState now) {
+      return now.cleaning().pass() == log.cleaning().pass()
+          ? response
+          : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
+    }
+  }
 
   /**
    * Sends a request to the replica on another broker.
@@ -110,6 +137,15 @@ public sealed interface ReplicaEffect {
 
   /** Send {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
   record CheckRetention() implements ReplicaEffect {}
+
+  /** Send {@code ReplicaInput.CheckCompaction} now. */
+  record CheckCompaction() implements ReplicaEffect {}
+
+  /**
+   * Runs one step of the cleaner on a thread that may block. {@code ReplicaInput.Cleaned} has the
+   * result.
+   */
+  record Clean(Cleaner cleaner) implements ReplicaEffect {}
 
   /** A message for the log. */
   record Report(boolean warning, String message) implements ReplicaEffect {}

@@ -1,5 +1,6 @@
 package io.tidemark.replication;
 
+import io.tidemark.log.compaction.CleanerSizes;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 
@@ -11,12 +12,26 @@ import java.util.function.LongFunction;
  * @param fromLeaders limits data that the node's followers receive
  * @param turns limits how many followers that are far behind fetch at the same time
  * @param nearTurns the same limit for followers that lack only a little
+ * @param cleaning limits the cleaning passes
  */
 public record Throttle(
     TokenBucket toFollowers,
     TokenBucket fromLeaders,
     CatchUpScheduler turns,
-    CatchUpScheduler nearTurns) {
+    CatchUpScheduler nearTurns,
+    CleanerTurn cleaning) {
+  public Throttle(
+      TokenBucket toFollowers,
+      TokenBucket fromLeaders,
+      CatchUpScheduler turns,
+      CatchUpScheduler nearTurns) {
+    this(toFollowers, fromLeaders, turns, nearTurns, new CleanerTurn(CleanerSizes.DEFAULT));
+  }
+
+  /** Returns the same limits with another turn for cleaning passes. */
+  public Throttle with(CleanerTurn other) {
+    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, other);
+  }
 
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
   private static final int MAX_TURNS = 3;

@@ -102,7 +102,8 @@ class ActorTrapsTest {
                 "akka.persistence.no-snapshot-store",
                 disk,
                 new TailCache.Budget(1 << 20),
-                () -> diskFull),
+                () -> diskFull,
+                () -> Long.MAX_VALUE),
             (partition, id, replyTo) ->
                 replyTo.tell(new ReplicaMessage.Located(partition, id, peer.getRef(), 0)),
             new LocalReplicas(),

@@ -8,6 +8,7 @@ import static io.tidemark.replica.ScenarioBatches.stored;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
@@ -27,6 +28,13 @@ public final class ScenarioReplica {
   public String rack = "";
   public Throttle throttle = Throttle.at(0, 2);
   public boolean isolated;
+  public ReplicaInput.Disk space = new ReplicaInput.Disk(Long.MAX_VALUE, false);
+
+  /** Why each step of a cleaning pass fails; null if none does. */
+  public String cleanerFailure;
+
+  /** The cleaner whose step is outstanding; null for none. */
+  public Cleaner cleaning;
 
   public ScenarioReplica(int id) {
     this.id = id;
@@ -36,6 +44,7 @@ public final class ScenarioReplica {
   public void newCore(PartitionId partition, ReplicaSettings settings) {
     core = new ReplicaCore(id, partition, settings, throttle);
     up = true;
+    cleaning = null;
   }
 
   /** Before the start: records of one epoch at the log's end. */

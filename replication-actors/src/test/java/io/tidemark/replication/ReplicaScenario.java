@@ -3,6 +3,11 @@ package io.tidemark.replication;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
 import io.tidemark.protocol.DeleteRecordsRequest;
@@ -84,6 +89,10 @@ public final class ReplicaScenario {
   private TopicRules topic = TopicRules.keepingAll(1, 1 << 20);
   private boolean controllerHolds;
   private boolean disksHold;
+
+  /** Whether cleaners wait for {@link #stepCleaner}. */
+  public boolean cleanersHold;
+
   private long nextToken = 1;
   private long now = 1_000 * MS;
 
@@ -178,7 +187,7 @@ public final class ReplicaScenario {
     sendViews();
   }
 
-  void sendViews() {
+  public void sendViews() {
     replicas.values().stream().filter(r -> r.core == null).forEach(this::start);
     replicas.values().stream().filter(r -> r.up && !r.isolated).forEach(r -> tell(r.id));
   }
@@ -270,6 +279,12 @@ public final class ReplicaScenario {
       proposals.add(new Proposal(replica.id, propose));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       input(replica.id, new ReplicaInput.CheckRetention(now / ReplicaSettings.NANOS_PER_MS));
+    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
+      input(
+          replica.id,
+          new ReplicaInput.CheckCompaction(wallClockMs(), replica.space, new UUID(1, 2)));
+    } else if (effect instanceof ReplicaEffect.Clean clean) {
+      replica.cleaning = clean.cleaner();
     } else if (effect instanceof ReplicaEffect.Report report) {
       if (report.warning()) {
         replica.warnings.add(report.message());
@@ -322,6 +337,10 @@ public final class ReplicaScenario {
           persisted(replica.id);
           busy = true;
         }
+        if (replica.up && replica.cleaning != null && !cleanersHold) {
+          stepCleaner(replica.id);
+          busy = true;
+        }
       }
       if (!network.isEmpty()) {
         deliver(network.poll());
@@ -332,6 +351,31 @@ public final class ReplicaScenario {
         busy = true;
       }
     }
+  }
+
+  public void stepCleaner(int id) {
+    ScenarioReplica replica = replicas.get(id);
+    Cleaner cleaner = replica.cleaning;
+    replica.cleaning = null;
+    BatchSource source =
+        (from, limit, bytes) -> replica.disk.read(cleaner.plan().log(), from, limit, bytes);
+    CleanerProgress progress =
+        replica.cleanerFailure == null ? cleaner.step(source, wallClockMs()) : null;
+    input(id, new ReplicaInput.Cleaned(cleaner, progress, replica.cleanerFailure, replica.space));
+  }
+
+  public long wallClockMs() {
+    return ScenarioBatches.TIMESTAMP + now / MS;
+  }
+
+  /** {@link #compacted} tells the answer. */
+  public long compact(int replica) {
+    return ask(replica, new CompactRequest(PARTITION, -1), false);
+  }
+
+  /** Null while there is no answer. */
+  public CompactResponse compacted(long token) {
+    return (CompactResponse) answers.get(token);
   }
 
   public void persisted(int id) {

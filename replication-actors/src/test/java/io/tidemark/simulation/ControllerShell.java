@@ -143,7 +143,7 @@ final class ControllerShell {
           }
           ControllerInput report =
               new ControllerInput.LogEndReported(
-                  ask.partition(), to, ask.broker().epoch(), log.lastEpoch(), log.endOffset());
+                  ask.partition(), to, ask.broker().epoch(), replica.core().lastEpoch(), log.endOffset());
           sim.network.send(
               to,
               node.id,

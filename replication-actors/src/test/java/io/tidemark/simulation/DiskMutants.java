@@ -74,7 +74,8 @@ final class DiskMutants {
           log.epochs(),
           ProducerStates.EMPTY,
           log.quorum(),
-          log.layout());
+          log.layout(),
+          log.cleaning());
     }
   }
 }

@@ -60,7 +60,8 @@ final class QuorumMutants {
           LeaderEpochs.EMPTY,
           log.producers(),
           new QuorumLogState(quorum.vote(), quorum.voterSets(), quorum.snapshot(), -1),
-          log.layout());
+          log.layout(),
+          log.cleaning());
     }
   }
 }

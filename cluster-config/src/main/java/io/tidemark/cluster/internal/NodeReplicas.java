@@ -114,6 +114,7 @@ final class NodeReplicas {
   }
 
   private LogAccess.Place place(String journal) {
-    return new LogAccess.Place(journal, SNAPSHOTS, storage.eventReader(), cache, storage::diskFull);
+    return new LogAccess.Place(
+        journal, SNAPSHOTS, storage.eventReader(), cache, storage::diskFull, storage::freeBytes);
   }
 }

@@ -163,6 +163,9 @@ public final class GroupCommit {
     }
     long bytes = 0;
     for (AtomicEntries each : entries) {
+      if (each.boundary() != AtomicEntries.Boundary.NONE) {
+        return false;
+      }
       bytes += each.size();
     }
     return bytes <= QUICK && logs.log(entries.get(0).persistenceId()).hasRoomFor((int) bytes);
@@ -197,6 +200,9 @@ public final class GroupCommit {
     try {
       for (AtomicEntries entries : task.entries()) {
         SegmentLog log = logs.log(entries.persistenceId());
+        if (ahead != null && entries.boundary() == AtomicEntries.Boundary.ALL_FILES) {
+          ahead.erase();
+        }
         UnflushedWrite placed =
             log.append(entries, policy == FlushPolicy.EACH_COMMIT || entries.size() <= SMALL);
         Written written = group.computeIfAbsent(log, it -> new Written());

@@ -70,6 +70,9 @@ public final class WriteAhead implements LostWrites {
 
   private boolean settling;
 
+  /** Whether the file that is settling must be deleted instead of reused. */
+  private boolean erasing;
+
   /** When to try again after creating a file has failed; monotonic clock. */
   private long retryAtNanos = System.nanoTime();
 
@@ -145,6 +148,31 @@ public final class WriteAhead implements LostWrites {
     }
   }
 
+  /**
+   * Deletes all files as soon as their logs are flushed. A reused file would keep old records until
+   * new ones overwrite them, which may be never.
+   */
+  void erase() {
+    retire();
+    synchronized (this) {
+      erasing = settling;
+      Path unused = spare;
+      spare = null;
+      if (unused != null) {
+        background.execute(() -> delete(unused));
+      }
+    }
+  }
+
+  private void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      LOG.warn(
+          "Cannot delete write-ahead file {}; the next start deletes it: {}", file, e.toString());
+    }
+  }
+
   private boolean makeRoom(long bytes) throws IOException {
     if (active == null || active.end() + bytes > capacity) {
       takeTurns();
@@ -217,15 +245,20 @@ public final class WriteAhead implements LostWrites {
   private void settleAll(Segment file, Set<SegmentLog> logs, boolean again) {
     List<SegmentLog> left = unsettled(logs);
     Path settled = again && left.isEmpty() ? rename(file) : null;
-    if (again) {
-      synchronized (this) {
-        spare = settled;
-        settling = false;
-      }
+    if (again && !keepAsSpare(settled) && settled != null) {
+      delete(settled);
     }
     if (settled == null) {
       removeWhenSettled(file, left);
     }
+  }
+
+  private synchronized boolean keepAsSpare(Path settled) {
+    boolean kept = !erasing;
+    spare = kept ? settled : null;
+    settling = false;
+    erasing = false;
+    return kept;
   }
 
   /** Returns null when the rename fails. */

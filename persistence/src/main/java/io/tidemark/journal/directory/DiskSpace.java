@@ -47,7 +47,7 @@ public final class DiskSpace {
   private final long least;
   private boolean making;
   private boolean warned;
-  private volatile boolean inReserve;
+  private volatile long freeBytes;
   private volatile String refusal;
 
   /**
@@ -87,7 +87,7 @@ public final class DiskSpace {
       make(free);
     }
     long left = free + held - reserved;
-    inReserve = left <= 0;
+    freeBytes = left;
     report(left < least ? describe(left) : null);
   }
 
@@ -154,6 +154,11 @@ public final class DiskSpace {
 
   /** Returns whether only the reserve is left, which is for writes that free space. */
   public boolean isInReserve() {
-    return inReserve;
+    return freeBytes <= 0;
+  }
+
+  /** Free bytes without the reserve, at the last look; negative while the reserve is in use. */
+  public long freeBytes() {
+    return freeBytes;
   }
 }

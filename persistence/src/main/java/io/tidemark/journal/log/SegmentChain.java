@@ -69,7 +69,7 @@ final class SegmentChain {
    * is durable when its first entries and its {@link #names} are flushed.
    */
   Segment prepareAppend(AtomicEntries write, LogEnd end) throws IOException {
-    Segment segment = context.files().opening(() -> segmentFor(write.size(), end));
+    Segment segment = context.files().opening(() -> segmentFor(write, end));
     EntryFormat.seal(write.bytes(), segment.header.salt(), end.highest(), end.durable());
     unforced.add(segment);
     unforcedBytes += write.size();
@@ -77,16 +77,23 @@ final class SegmentChain {
   }
 
   /** Returns a segment with enough space for the bytes. */
-  private Segment segmentFor(int bytes, LogEnd end) throws IOException {
+  private Segment segmentFor(AtomicEntries write, LogEnd end) throws IOException {
+    int bytes = write.size();
+    boolean early =
+        write.boundary() != AtomicEntries.Boundary.NONE && last != null && !last.isEmpty();
     SegmentSizes sizes = context.sizes();
-    if (last != null && last.hasRoomFor(bytes)) {
+    if (!early && last != null && last.hasRoomFor(bytes)) {
       if (sizes.isLarge(last.header.capacity()) && last.end() > last.header.capacity() / 2) {
         spare.prepare(sizes.next(last.header.capacity()));
       }
       return last;
     }
+    long before = last == null ? 0 : last.header.capacity();
+    // Segments do not grow when they end before they are half full.
     long capacity =
-        Math.max(sizes.next(last == null ? 0 : last.header.capacity()), SegmentHeader.SIZE + bytes);
+        Math.max(
+            sizes.next(early && last.end() <= before / 2 ? last.end() : before),
+            SegmentHeader.SIZE + bytes);
     if (last == null) {
       FolderNames.create(folder, persistenceId, false);
       if (end.highest() == 0) {

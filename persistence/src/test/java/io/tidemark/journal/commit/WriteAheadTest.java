@@ -136,6 +136,31 @@ class WriteAheadTest {
   }
 
   @Test
+  void a_write_that_erases_deletes_the_active_the_settling_and_the_spare_file() throws IOException {
+    int next = 1;
+    for (boolean settled : List.of(true, false)) {
+      for (int i = 0; i < 250; i++, next++) {
+        commit(task("a", next, "secret".repeat(500)), task("b", next, "secret".repeat(500)));
+      }
+      if (settled) {
+        background.runAll();
+      }
+      assertEquals(2, aheadFiles().size());
+      String id = "erasing-" + settled;
+      AtomicEntries erasing =
+          new AtomicEntries(
+              id, 1, 1, fixture.entries(id, 1, "").bytes(), AtomicEntries.Boundary.ALL_FILES);
+
+      commit(new GroupCommit.Task(List.of(erasing), 0, null, new CompletableFuture<>(), 0));
+      background.runAll();
+
+      assertEquals(List.of(), aheadFiles());
+    }
+    restart();
+    assertEquals(500, fixture.read("a", 1).size());
+  }
+
+  @Test
   void two_write_ahead_files_alternate_without_growing() throws IOException {
     List<String> expected = new ArrayList<>();
     String payload = "x".repeat(3_000);

@@ -71,7 +71,8 @@ public final class FetchResponder {
         (response, failure) ->
             new ReadCompleted(
                 new ReplicaEffect.Answer(
-                    read.token(), failure == null ? response : lost(read, failure)),
+                    read.token(),
+                    failure == null ? read.checked(response, log.state()) : lost(read, failure)),
                 read.throttled(),
                 failure));
   }
@@ -83,7 +84,10 @@ public final class FetchResponder {
         (found, failure) ->
             new ReadCompleted(
                 new ReplicaEffect.Answer(
-                    find.token(), failure == null ? listed(find, found) : lost(find, failure)),
+                    find.token(),
+                    failure == null
+                        ? find.checked(listed(find, found), log.state())
+                        : lost(find, failure)),
                 false,
                 failure));
   }

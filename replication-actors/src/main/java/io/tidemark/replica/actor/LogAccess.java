@@ -10,8 +10,12 @@ import io.tidemark.log.EntrySource;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.PartitionLog;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.record.FileRegion;
+import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -37,13 +42,15 @@ public final class LogAccess {
    * @param source reads events back from the journal
    * @param cacheBudget memory limit for all caches of the node
    * @param diskFull returns why records are rejected; null while there is enough disk space
+   * @param freeBytes returns the free disk space that a cleaning pass may use
    */
   public record Place(
       String journal,
       String snapshotStore,
       EntrySource source,
       TailCache.Budget cacheBudget,
-      Supplier<String> diskFull) {}
+      Supplier<String> diskFull,
+      LongSupplier freeBytes) {}
 
   public static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
 
@@ -53,7 +60,9 @@ public final class LogAccess {
   private final Executor blocking;
   private final Executor forClients;
   private final Supplier<String> diskFull;
+  private final LongSupplier freeBytes;
   private LogEvent writing;
+  private LogState state = LogState.EMPTY;
 
   /**
    * Starts the log's actor as a watched child.
@@ -68,6 +77,7 @@ public final class LogAccess {
     this.reader = new BatchReader(place.source(), persistenceId);
     this.cache = new TailCache(place.cacheBudget());
     this.diskFull = place.diskFull();
+    this.freeBytes = place.freeBytes();
     this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
     this.forClients =
         context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(CLIENT_DISPATCHER));
@@ -84,6 +94,19 @@ public final class LogAccess {
     return diskFull.get();
   }
 
+  ReplicaInput.Disk disk() {
+    return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull() != null);
+  }
+
+  void recovered(LogState recovered) {
+    state = recovered;
+  }
+
+  /** The log after its last durable event. */
+  LogState state() {
+    return state;
+  }
+
   public void persist(LogEvent event) {
     writing = event;
     writer.tell(new PartitionLog.Persist(event));
@@ -95,7 +118,8 @@ public final class LogAccess {
   }
 
   /** The event in flight is durable, so its records can be read. */
-  public void persisted(LogState state) {
+  public void persisted(LogState after) {
+    state = after;
     if (writing instanceof LogEvent.BatchesAppended appended) {
       cache.append(appended.content().list(), System.nanoTime());
     } else if (writing instanceof LogEvent.LogTruncated) {
@@ -109,7 +133,16 @@ public final class LogAccess {
 
   /** Returns the batches if they are in memory; otherwise null. */
   public ByteBuffer cached(long from, long limit, int maxBytes) {
-    return cache.read(from, limit, maxBytes);
+    // The cache may still have batches that a pass has replaced.
+    return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
+  }
+
+  /** Runs one step of a pass, on another thread than the actor's. */
+  CompletionStage<CleanerProgress> clean(Cleaner cleaner) {
+    LogState log = cleaner.plan().log();
+    BatchSource source =
+        (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
+    return offThread(() -> cleaner.step(source, System.currentTimeMillis()));
   }
 
   /** Reads the batches from disk, on another thread than the actor's. */
@@ -149,15 +182,15 @@ public final class LogAccess {
   }
 
   private static <T> CompletionStage<T> offThread(Executor threads, DiskRead<T> read) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            return read.run();
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        },
-        threads);
+    return CompletableFuture.supplyAsync(() -> unchecked(read), threads);
+  }
+
+  private static <T> T unchecked(DiskRead<T> read) {
+    try {
+      return read.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Why the log's actor has ended; its owner watches it. */

@@ -16,6 +16,8 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -44,6 +46,7 @@ import io.tidemark.wire.Callers;
 import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -68,6 +71,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   public record AwaitRecords(long beyond, IsolationLevel isolation, DelayedWakeUps.WakeUp ready)
       implements ReplicaMessage.Local {}
 
+  /** See {@link ReplicaInput.LimitCompaction}. A replica that restarts needs it again. */
+  public record LimitCompaction(long offset) implements ReplicaMessage.Local {}
+
   /** Stops the replica normally. */
   public record Stop() implements ReplicaMessage.Local {}
 
@@ -81,6 +87,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private record LocatePeers() implements ReplicaMessage.Local {}
 
   private record CheckRetention() implements ReplicaMessage.Local {}
+
+  private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private record CleanerStepped(Cleaner cleaner, CleanerProgress progress, Throwable failure)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
    * Objects that all replicas of a node share.
@@ -180,6 +191,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(AwaitRecords.class, this::onAwaitRecords)
         .onMessage(CheckRetention.class, this::onCheckRetention)
+        .onMessage(CheckCompaction.class, this::onCheckCompaction)
+        .onMessage(CleanerStepped.class, this::onCleanerStepped)
+        .onMessage(LimitCompaction.class, it -> run(new ReplicaInput.LimitCompaction(it.offset())))
         .onMessage(ReplicaMessage.Locate.class, this::onLocate)
         .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
         .onMessage(ReplicaMessage.Located.class, this::onLocated)
@@ -247,6 +261,20 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return run(new ReplicaInput.CheckRetention(System.currentTimeMillis()));
   }
 
+  private Behavior<ReplicaMessage> onCheckCompaction(CheckCompaction tick) {
+    return run(
+        new ReplicaInput.CheckCompaction(
+            System.currentTimeMillis(), log.disk(), UUID.randomUUID()));
+  }
+
+  private Behavior<ReplicaMessage> onCleanerStepped(CleanerStepped step) {
+    String failure = step.failure() == null ? null : LogAccess.reasonOf(step.failure());
+    if (LogDamage.isIn(step.failure())) {
+      node.broker().tell(new DamageFound(partition, failure));
+    }
+    return run(new ReplicaInput.Cleaned(step.cleaner(), step.progress(), failure, log.disk()));
+  }
+
   private Behavior<ReplicaMessage> onLocate(ReplicaMessage.Locate locate) {
     locate
         .replyTo()
@@ -267,14 +295,14 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
                   node.self(),
                   core.isLeader(),
                   core.leaderEpoch(),
-                  core.log().lastEpoch(),
+                  core.lastEpoch(),
                   core.log().startOffset(),
                   core.log().endOffset(),
                   core.highWatermark(),
                   core.truncatedRecords(),
                   core.refusedBatches(),
                   null,
-                  core.log().bytes() - core.log().deadBytes()));
+                  core.log().liveBytes()));
     }
     return this;
   }
@@ -316,6 +344,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       return run(new ReplicaInput.LogPersisted(persisted.state()));
     }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
+      log.recovered(recovered.state());
       node.broker().tell(new ReplicaRecovered(partition));
       return run(new ReplicaInput.LogRecovered(recovered.state()));
     }
@@ -418,6 +447,13 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
                           new ReplicaMessage.Reply(verify.requestId(), (ReplicaResponse) it))));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       getContext().getSelf().tell(new CheckRetention());
+    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
+      getContext().getSelf().tell(new CheckCompaction());
+    } else if (effect instanceof ReplicaEffect.Clean clean) {
+      getContext()
+          .pipeToSelf(
+              log.clean(clean.cleaner()),
+              (progress, failure) -> new CleanerStepped(clean.cleaner(), progress, failure));
     } else if (effect instanceof ReplicaEffect.Report report) {
       report(report);
     } else if (effect instanceof ReplicaEffect.Answer answer) {

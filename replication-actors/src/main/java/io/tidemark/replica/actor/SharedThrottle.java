@@ -1,6 +1,8 @@
 package io.tidemark.replica.actor;
 
+import io.tidemark.log.compaction.CleanerSizes;
 import io.tidemark.replication.CatchUpScheduler;
+import io.tidemark.replication.CleanerTurn;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
 
@@ -10,7 +12,8 @@ public final class SharedThrottle {
 
   /** A thread-safe {@link Throttle#at(long, int)}. */
   public static Throttle at(long bytesPerSecond, int processors) {
-    return Throttle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new);
+    return Throttle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new)
+        .with(new LockedTurn());
   }
 
   private static final class LockedBucket extends TokenBucket {
@@ -37,6 +40,22 @@ public final class SharedThrottle {
     @Override
     public synchronized long opensAt(Object who, long now) {
       return super.opensAt(who, now);
+    }
+
+    @Override
+    public synchronized void leave(Object who) {
+      super.leave(who);
+    }
+  }
+
+  private static final class LockedTurn extends CleanerTurn {
+    LockedTurn() {
+      super(CleanerSizes.DEFAULT);
+    }
+
+    @Override
+    public synchronized long await(Object who) {
+      return super.await(who);
     }
 
     @Override

@@ -1,0 +1,122 @@
+package io.tidemark.log;
+
+import io.tidemark.log.LogEvent.BatchesCleaned;
+import io.tidemark.log.LogEvent.LogRestarted;
+import io.tidemark.record.RecordBatch;
+import java.util.List;
+
+/**
+ * The cleaned part of a log, and the pass that writes its successor. Immutable.
+ *
+ * <p>Invariant: reads see the result of one whole pass, never a part of it.
+ *
+ * @param layout the cleaned batches, with one span for each event
+ * @param began sequence number of the event that began the pass of this part; 0 for none
+ * @param pass sequence number of the event that completed that pass or began a copy; 0 for none
+ * @param running null while no pass runs
+ * @param lastEvent sequence number of the cleaner's last event. The next append begins a new span,
+ *     so that no read steps over the events of a pass
+ * @param deadBytes size of the cleaned batches that no read needs any more
+ */
+public record Cleaning(
+    Layout layout,
+    CleanedRange range,
+    long began,
+    long pass,
+    Running running,
+    long lastEvent,
+    long deadBytes) {
+  public static final Cleaning NONE =
+      new Cleaning(Layout.EMPTY, CleanedRange.NONE, 0, 0, null, 0, 0);
+
+  /**
+   * A pass that has begun.
+   *
+   * @param began sequence number of its first event
+   * @param pinned the first event that the pass reads; it is not deleted meanwhile
+   * @param deadBefore the log's dead bytes before that event
+   * @param written its batches so far
+   */
+  public record Running(long began, long pinned, long deadBefore, Layout written) {}
+
+  /** Offsets below it are read from the cleaned part. */
+  public long end() {
+    return range.end();
+  }
+
+  /** The cleaned high watermark. Below it, the batches of two replicas may differ. */
+  public long highWatermark() {
+    return range.highWatermark();
+  }
+
+  /** Size of the cleaned batches. */
+  public long bytes() {
+    return layout.bytes();
+  }
+
+  /** {@link Long#MAX_VALUE} when neither reads nor a pass need an event. */
+  long firstLiveSequenceNr() {
+    long first = layout.index().isEmpty() ? Long.MAX_VALUE : layout.index().point(0).sequenceNr();
+    return running == null ? first : Math.min(first, running.pinned());
+  }
+
+  Cleaning started(Running next) {
+    return new Cleaning(layout, range, began, pass, next, next.began(), stopped().deadBytes);
+  }
+
+  Cleaning stopped() {
+    return running == null
+        ? this
+        : new Cleaning(
+            layout, range, began, pass, null, lastEvent, deadBytes + running.written().bytes());
+  }
+
+  Cleaning cleaned(BatchesCleaned event, long sequenceNr) {
+    int size = event.content().buffer().remaining();
+    if (running == null) {
+      return new Cleaning(layout, range, began, pass, null, sequenceNr, deadBytes + size);
+    }
+    List<RecordBatch> batches = event.content().list();
+    Layout written = running.written();
+    if (!batches.isEmpty()) {
+      MaxTimestamp newest = MaxTimestamp.of(batches, event.writtenAt());
+      written = written.append(batches.get(0).baseOffset(), sequenceNr, size, newest, true);
+    }
+    if (event.completed() == null) {
+      Running next = new Running(running.began(), running.pinned(), running.deadBefore(), written);
+      return new Cleaning(layout, range, began, pass, next, sequenceNr, deadBytes);
+    }
+    return new Cleaning(
+        written,
+        event.completed(),
+        running.began(),
+        sequenceNr,
+        null,
+        sequenceNr,
+        deadBytes + bytes());
+  }
+
+  Cleaning restarted(LogRestarted event, long sequenceNr) {
+    long copied = event.cleanedHighWatermark();
+    CleanedRange empty =
+        new CleanedRange(
+            0, 0, copied, 0, event.tombstonesRemovedBelow(), CleanedRange.Tombstones.NONE);
+    return new Cleaning(
+        Layout.EMPTY,
+        empty,
+        0,
+        copied == 0 ? 0 : sequenceNr,
+        null,
+        0,
+        stopped().deadBytes + bytes());
+  }
+
+  Cleaning truncateFromStart(long startOffset) {
+    if (layout.index().isEmpty()) {
+      return this;
+    }
+    Layout kept = layout.dropBefore(startOffset, end());
+    return new Cleaning(
+        kept, range, began, pass, running, lastEvent, deadBytes + bytes() - kept.bytes());
+  }
+}

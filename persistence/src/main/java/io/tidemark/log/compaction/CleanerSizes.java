@@ -1,0 +1,15 @@
+package io.tidemark.log.compaction;
+
+/**
+ * The sizes with which a pass works, in bytes. Simulations use tiny ones.
+ *
+ * @param map memory for keys. If they do not fit, the pass reads the log several times
+ * @param marks memory for one bit for each record. If it is used up, the next pass continues
+ * @param read size of one read, which is one step of the pass
+ * @param event size of one write; producers may wait for it
+ * @param batch size of a merged batch before compression
+ */
+public record CleanerSizes(int map, int marks, int read, int event, int batch) {
+  public static final CleanerSizes DEFAULT =
+      new CleanerSizes(32 << 20, 32 << 20, 1 << 20, 256 << 10, 16 << 10);
+}

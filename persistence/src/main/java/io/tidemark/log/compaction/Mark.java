@@ -1,0 +1,145 @@
+package io.tidemark.log.compaction;
+
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordReader;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The first phase of a pass: it finds the replaced records, and writes nothing. Each round fills
+ * the map with the keys of new records, and then marks the older records of these keys.
+ */
+final class Mark {
+  private final PassPlan plan;
+  private final CleanerSizes sizes;
+  private final Set<Long> remembered;
+  private final ReplacedRecords replaced;
+  private final KeyMap keys;
+
+  private Scan scan;
+  private boolean filling;
+
+  /** The offsets whose keys are in the map; the end is known when the filling ends. */
+  private long roundStart;
+
+  private long roundEnd;
+  private boolean lastRound;
+  private boolean partial;
+  private long youngTimestamp = Long.MIN_VALUE;
+
+  /** Counted again in each round; only the last round reads all records. */
+  private long number;
+
+  private long allBytes;
+  private long deadBytes;
+  private long tombstoneBytes;
+  private long dirtyBytes;
+
+  Mark(PassPlan plan, CleanerSizes sizes, ReplacedRecords replaced) {
+    this.plan = plan;
+    this.sizes = sizes;
+    this.replaced = replaced;
+    this.remembered = plan.rememberedBatches();
+    this.keys = new KeyMap(sizes.map(), plan.end() - plan.firstDirty(), plan.salt());
+    beginFilling(plan.firstDirty());
+  }
+
+  CleanerProgress step(BatchSource source) {
+    if (filling) {
+      fill(scan.next(source));
+      return new CleanerProgress.Reading();
+    }
+    scan.next(source).forEach(this::mark);
+    if (scan.hasEnded() && (lastRound || partial)) {
+      return new CleanerProgress.Marked(
+          partial ? roundStart : roundEnd,
+          youngTimestamp,
+          partial,
+          new CleanerProgress.Bytes(allBytes, deadBytes, tombstoneBytes, dirtyBytes));
+    }
+    if (scan.hasEnded()) {
+      keys.clear();
+      beginFilling(roundEnd);
+    }
+    return new CleanerProgress.Reading();
+  }
+
+  private void beginFilling(long from) {
+    filling = true;
+    roundStart = from;
+    scan = new Scan(from, plan.end(), sizes.read());
+  }
+
+  private void fill(List<RecordBatch> batches) {
+    for (RecordBatch batch : batches) {
+      if (!plan.isHidden(batch) && !fill(batch)) {
+        return;
+      }
+    }
+    if (scan.hasEnded()) {
+      beginMarking(plan.end(), true);
+    }
+  }
+
+  /** Returns false if the filling ends within the batch. */
+  private boolean fill(RecordBatch batch) {
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      if (record.offset() < roundStart) {
+        continue;
+      }
+      boolean young = record.timestamp() > plan.retained().afterTimestamp();
+      if (young || record.offset() >= plan.retained().fromOffset()) {
+        youngTimestamp = young ? record.timestamp() : Long.MIN_VALUE;
+        beginMarking(record.offset(), true);
+        return false;
+      }
+      ByteBuffer key = record.key();
+      if (key != null && !keys.raise(key, KeepFrom.of(record))) {
+        beginMarking(record.offset(), false);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void beginMarking(long end, boolean last) {
+    filling = false;
+    roundEnd = end;
+    lastRound = last;
+    scan = new Scan(plan.log().startOffset(), last ? plan.end() : end, sizes.read());
+    number = 0;
+    allBytes = 0;
+    deadBytes = 0;
+    tombstoneBytes = 0;
+    dirtyBytes = 0;
+  }
+
+  private void mark(RecordBatch batch) {
+    boolean hidden = plan.isHidden(batch);
+    boolean keptMarker = batch.isControl() && remembered.contains(batch.baseOffset());
+    for (RecordReader record = batch.reader(); record.next(); number++) {
+      int bytes = record.bodyBytes();
+      allBytes += bytes;
+      if (hidden) {
+        deadBytes += keptMarker ? 0 : bytes;
+      } else if (record.offset() >= roundEnd) {
+        dirtyBytes += bytes;
+      } else if (replaced.contains(number) || plan.isExpired(record) || markIfReplaced(record)) {
+        deadBytes += bytes;
+      } else if (KeepFrom.isTombstone(record)) {
+        tombstoneBytes += bytes;
+      }
+    }
+  }
+
+  private boolean markIfReplaced(RecordReader record) {
+    ByteBuffer key = record.key();
+    if (key == null || record.offset() >= keys.get(key)) {
+      return false;
+    }
+    boolean added = replaced.add(number);
+    partial |= !added;
+    return added;
+  }
+}

@@ -1,0 +1,202 @@
+package io.tidemark.record;
+
+import io.tidemark.common.Compression;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Packs the records that survive a cleaning into new batches. Their offsets, timestamps, codec and
+ * bytes do not change.
+ *
+ * <p>Invariants: the new batches cover every offset of the old ones, each with its old leader
+ * epoch. Only a marker is still transactional.
+ */
+public final class BatchRewriter {
+  /** The maximum number of offsets in one batch. */
+  private static final long WIDEST = Integer.MAX_VALUE;
+
+  private final int batchBytes;
+  private final GrowingBytes records = new GrowingBytes(1_024, RecordBatch.HEADER_BYTES);
+  private final Deque<RecordBatch> finished = new ArrayDeque<>();
+  private long finishedBytes;
+
+  /** The first offset that no finished batch covers. */
+  private long base;
+
+  /** The latest batch that was added. It gives the epoch, and the timestamp of an empty batch. */
+  private RecordBatch source;
+
+  private long lastOffset;
+  private int count;
+  private long baseTimestamp;
+  private long maxTimestamp;
+  
+  /** The codec and the type of the timestamps. */
+  private int attributes;
+
+  /**
+   * @param start the first offset to cover
+   * @param batchBytes size of a merged batch before compression; a single record may exceed it
+   */
+  public BatchRewriter(long start, int batchBytes) {
+    this.base = start;
+    this.batchBytes = batchBytes;
+  }
+
+  /** Adds the survivors to batches without a producer. */
+  public void merge(RecordBatch batch, Predicate<RecordReader> survives) {
+    if (source != null && source.leaderEpoch() != batch.leaderEpoch()) {
+      coverTo(batch.baseOffset());
+    }
+    RecordReader record = batch.reader();
+    while (record.next()) {
+      if (!survives.test(record)) {
+        continue;
+      }
+      if (batch.recordCount() == 1 && record.bodyBytes() > batchBytes) {
+        // Compressing it again would take time, and could make it larger than the topic allows.
+        copy(batch, false);
+        return;
+      }
+      source = batch;
+      makeRoomFor(record);
+      add(record);
+    }
+    source = batch;
+  }
+
+  private void makeRoomFor(RecordReader record) {
+    boolean fits =
+        attributes == attributesOf(source) && (!hasAppendTime() || record.timestamp() == maxTimestamp)
+            && records.size() + record.bodyBytes() <= batchBytes
+            && record.offset() - base < WIDEST;
+    if (count > 0 && !fits) {
+      finish(lastOffset + 1, false);
+    }
+    while (record.offset() - base >= WIDEST) {
+      finish(base + WIDEST, false);
+    }
+  }
+
+  private static int attributesOf(RecordBatch batch) {
+    return batch.attributes() & (BatchLayout.COMPRESSION_MASK | BatchLayout.LOG_APPEND_TIME_BIT);
+  }
+
+  /** All records of such a batch have the same timestamp. */
+  private boolean hasAppendTime() {
+    return (attributes & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
+  }
+
+  /** Adds the survivors as one batch with the same offsets, producer and sequence. */
+  public void keepHeader(RecordBatch batch, Predicate<RecordReader> survives) {
+    begin(batch);
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      if (survives.test(record)) {
+        add(record);
+      }
+    }
+    if (count == batch.recordCount()) {
+      records.clear();
+      count = 0;
+      copy(batch, true);
+    } else {
+      finish(batch.nextOffset(), true);
+    }
+  }
+
+  /** Adds a transaction marker as it is. */
+  public void keepMarker(RecordBatch marker) {
+    copy(marker, true);
+  }
+
+  private void begin(RecordBatch batch) {
+    if (source != null) {
+      coverTo(batch.baseOffset());
+    }
+    source = batch;
+    base = batch.baseOffset();
+  }
+
+  private void copy(RecordBatch batch, boolean withProducer) {
+    begin(batch);
+    ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes()).put(batch.buffer()).flip();
+    int cleared = batch.isControl() ? 0 : BatchLayout.TRANSACTIONAL_BIT;
+    emit(new BatchHeader(copy), batch.attributes() & ~cleared, withProducer);
+  }
+
+  /** Finishes batches up to this offset. Removed offsets widen the last batch with records. */
+  public void coverTo(long end) {
+    while (base < end) {
+      finish(base + Math.min(end - base, WIDEST), false);
+    }
+  }
+
+  /** Size of the batches that {@link #take} has not returned yet. */
+  public long finishedBytes() {
+    return finishedBytes;
+  }
+
+  /** Removes finished batches until they have at least this size, or none is left. */
+  public ParsedBatches take(int bytes) {
+    List<RecordBatch> taken = new ArrayList<>();
+    long left = Math.max(0, finishedBytes - bytes);
+    while (finishedBytes > left) {
+      finishedBytes -= finished.peek().sizeInBytes();
+      taken.add(finished.poll());
+    }
+    return new ParsedBatches(RecordBatches.join(taken));
+  }
+
+  private void add(RecordReader record) {
+    if (count++ == 0) {
+      baseTimestamp = record.timestamp();
+      maxTimestamp = baseTimestamp;
+      attributes = attributesOf(source);
+    }
+    maxTimestamp = Math.max(maxTimestamp, record.timestamp());
+    lastOffset = record.offset();
+    long timestampDelta = record.timestamp() - baseTimestamp;
+    int offsetDelta = (int) (lastOffset - base);
+    records.writeVarint(
+        1 + Varint.sizeOf(timestampDelta) + Varint.sizeOf(offsetDelta) + record.bodyBytes());
+    records.write(0);
+    records.writeVarlong(timestampDelta);
+    records.writeVarint(offsetDelta);
+    records.write(record.body());
+  }
+
+  private void finish(long end, boolean withProducer) {
+    if (count == 0) {
+      attributes = 0;
+      baseTimestamp = source.maxTimestamp();
+      maxTimestamp = baseTimestamp;
+    }
+    GrowingBytes packed = new GrowingBytes(records.size(), RecordBatch.HEADER_BYTES);
+    CompressionCodec.of(CompressionCodec.compressionOf(attributes)).compress(records, packed);
+    BatchHeader header =
+        new BatchHeader(packed.detachBuffer())
+            .range(base, (int) (end - 1 - base), source.leaderEpoch())
+            .records(count, baseTimestamp, maxTimestamp);
+    records.clear();
+    count = 0;
+    emit(header, attributes, withProducer);
+  }
+
+  private void emit(BatchHeader header, int sealed, boolean withProducer) {
+    if (withProducer) {
+      header.producer(source.producerId(), source.producerEpoch(), source.baseSequence());
+    } else {
+      header.producer(
+          BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
+    }
+    header.seal(sealed);
+    RecordBatch batch = RecordBatch.at(header.batch(), 0);
+    finished.add(batch);
+    finishedBytes += batch.sizeInBytes();
+    base = batch.nextOffset();
+  }
+}

@@ -1,0 +1,24 @@
+package io.tidemark.protocol;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+
+/**
+ * Asks one replica, leader or follower, to clean its own log now. The answer comes when the pass
+ * has ended, which can take minutes. A repeated request waits for the same pass.
+ *
+ * @param leaderEpoch not checked, because every replica cleans by itself
+ */
+public record CompactRequest(PartitionId partition, int leaderEpoch)
+    implements ReplicaRequest<CompactResponse> {
+  @Override
+  public Access access(String topic) {
+    return Access.topic(Operation.ALTER, topic);
+  }
+
+  @Override
+  public CompactResponse refused(ErrorCode error, CurrentLeader currentLeader, String reason) {
+    return new CompactResponse(error, reason, 0, 0, currentLeader);
+  }
+}

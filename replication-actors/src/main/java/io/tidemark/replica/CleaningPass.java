@@ -1,0 +1,207 @@
+package io.tidemark.replica;
+
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.log.compaction.CleanerProgress.Marked;
+import io.tidemark.log.compaction.CleanerSizes;
+import io.tidemark.log.compaction.PassPlan;
+import io.tidemark.replica.CompactionSchedule.Moment;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
+import java.util.UUID;
+
+/**
+ * Drives one pass of the {@link Cleaner}: it begins the pass in the log, asks for one step at a
+ * time, and writes the resulting events between the replica's own.
+ *
+ * <p>Invariant: at most one step or one event is outstanding.
+ */
+final class CleaningPass {
+  /** How long the pass waits for its last records to be committed and their transactions to end. */
+  private static final long SETTLE_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+
+  private static final long PAUSE_MAX_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+
+  private enum Phase {
+    STARTING,
+    SETTLING,
+    /** A step is outstanding. */
+    WORKING,
+    WRITING,
+    PAUSING
+  }
+
+  /** How a pass has ended. */
+  sealed interface Outcome {
+    /**
+     * @param freedBytes 0 if the pass did not sweep
+     */
+    record Done(long freedBytes) implements Outcome {}
+
+    record Failed(String reason) implements Outcome {}
+
+    /** The log has changed so that the pass no longer fits. */
+    record Obsolete() implements Outcome {}
+  }
+
+  private final LogWriter writer;
+  private final CompactionSchedule schedule;
+  private final CleanerSizes sizes;
+  private final UUID salt;
+  private final boolean erases;
+
+  private Phase phase = Phase.STARTING;
+  private long deadline = Long.MAX_VALUE;
+  private long stepBegan;
+
+  /** The log's end at the first event of the pass. */
+  private long end;
+
+  private Moment began;
+  private Cleaner cleaner;
+  private Marked marked;
+
+  /** Null while the pass runs. */
+  private Outcome outcome;
+
+  /**
+   * @param erases whether every dead record must leave the disk
+   */
+  CleaningPass(
+      LogWriter writer,
+      CompactionSchedule schedule,
+      CleanerSizes sizes,
+      UUID salt,
+      boolean erases) {
+    this.writer = writer;
+    this.schedule = schedule;
+    this.sizes = sizes;
+    this.salt = salt;
+    this.erases = erases;
+  }
+
+  void start(Step step) {
+    writer.write(new LogEvent.CleaningStarted(erases), step);
+  }
+
+  Outcome outcome() {
+    return outcome;
+  }
+
+  long nextDeadline() {
+    return deadline;
+  }
+
+  /**
+   * @param before the log without this event
+   */
+  void persisted(LogEvent event, LogState before, Step step) {
+    LogState log = writer.log();
+    if (event instanceof LogEvent.CleaningStarted) {
+      end = log.endOffset();
+      phase = Phase.SETTLING;
+      deadline = step.now() + SETTLE_NANOS;
+    } else if (event instanceof LogEvent.BatchesCleaned
+        && log.cleaning().pass() == log.sequenceNr()) {
+      schedule.passEnded(began, marked, true);
+      outcome = new Outcome.Done(Math.max(0, before.liveBytes() - log.liveBytes()));
+    } else if (phase != Phase.STARTING && log.cleaning().running() == null) {
+      outcome = new Outcome.Obsolete();
+    } else if (event instanceof LogEvent.BatchesCleaned) {
+      pause(step);
+    }
+  }
+
+  /**
+   * Continues if the pass has waited long enough.
+   *
+   * @param limit see {@link ReplicaInput.LimitCompaction}
+   */
+  void advance(Moment at, long highWatermark, long limit, Step step) {
+    LogState log = at.log();
+    if (phase == Phase.SETTLING
+        && (log.lastStableOffset(highWatermark) >= end || step.now() >= deadline)) {
+      long stable = Math.min(end, log.lastStableOffset(highWatermark));
+      if (highWatermark < log.cleaning().highWatermark()
+          || stable < Math.max(log.startOffset(), log.cleaning().end())) {
+        outcome = new Outcome.Obsolete();
+        return;
+      }
+      began = at;
+      cleaner =
+          new Cleaner(
+              new PassPlan(log, stable, highWatermark, schedule.retained(at, limit), salt), sizes);
+      work(step);
+    } else if (phase == Phase.PAUSING && step.now() >= deadline) {
+      work(step);
+    }
+  }
+
+  private void work(Step step) {
+    phase = Phase.WORKING;
+    deadline = Long.MAX_VALUE;
+    stepBegan = step.now();
+    step.add(new ReplicaEffect.Clean(cleaner));
+  }
+
+  /** Ignores the late result of an earlier pass. */
+  void cleaned(ReplicaInput.Cleaned result, Step step) {
+    if (result.cleaner() != cleaner) {
+      return;
+    }
+    if (result.failure() != null) {
+      outcome = new Outcome.Failed("%.500s".formatted(result.failure()));
+    } else if (result.progress() instanceof Marked found) {
+      marked(found, result.disk(), step);
+    } else if (result.progress() instanceof CleanerProgress.Swept swept) {
+      if (hasRoomFor(swept.event().content().buffer().remaining(), result.disk())) {
+        phase = Phase.WRITING;
+        writer.write(swept.event(), step);
+      }
+    } else if (result.progress() instanceof CleanerProgress.Reading) {
+      pause(step);
+    } else {
+      throw new IllegalArgumentException("unknown progress " + result.progress());
+    }
+  }
+
+  private void marked(Marked found, ReplicaInput.Disk disk, Step step) {
+    marked = found;
+    long surviving = found.bytes().all() - found.bytes().dead();
+    if (!schedule.isWorthSweeping(began, found, erases)) {
+      schedule.passEnded(began, found, false);
+      outcome = new Outcome.Done(0);
+    } else if (hasRoomFor(
+        CompactionSchedule.share(began.log().liveBytes(), surviving, found), disk)) {
+      pause(step);
+    }
+  }
+
+  /**
+   * Ends the pass if the bytes do not fit, because a failed write would take the replica offline.
+   */
+  private boolean hasRoomFor(long bytes, ReplicaInput.Disk disk) {
+    if (bytes > Math.max(0, disk.freeBytes())) {
+      outcome =
+          new Outcome.Failed(
+              "the surviving records need %d more bytes, but the disk has only %d; add space or delete records"
+                  .formatted(bytes, Math.max(0, disk.freeBytes())));
+    }
+    return outcome == null;
+  }
+
+  /**
+   * Pauses for as long as the last step took, so the pass uses at most half of a processor and of
+   * the disk. It does not pause once the log has grown by a quarter, or the log would outgrow the
+   * cleaner.
+   */
+  private void pause(Step step) {
+    boolean behind = writer.log().bytes() - began.log().bytes() > began.log().liveBytes() / 4;
+    phase = Phase.PAUSING;
+    deadline = step.now() + (behind ? 0 : Math.min(step.now() - stepBegan, PAUSE_MAX_NANOS));
+  }
+}

@@ -1,0 +1,318 @@
+package io.tidemark.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.protocol.CompactResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.replica.CleaningPass.Outcome;
+import io.tidemark.replica.CompactionSchedule.Moment;
+import io.tidemark.replication.CleanerTurn;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * The compaction of one replica, whatever its role. It starts a {@link CleaningPass} when the
+ * {@link CompactionSchedule} or a request wants one and nothing holds it back. A failed pass is
+ * retried.
+ */
+final class Compaction {
+  private static final long MS = ReplicaSettings.NANOS_PER_MS;
+
+  /** A replica that misses a pass must copy the whole log. So passes wait this long for it. */
+  private static final long OUT_OF_SYNC_WAIT_MS = 3_600_000;
+
+  private static final long FIRST_BACKOFF_MS = 1_000;
+  private static final long MAX_BACKOFF_MS = 600_000;
+  private static final int MAX_WAITING = 100;
+  private static final long NOT_DUE = Long.MAX_VALUE;
+
+  private final LogWriter writer;
+  private final CleanerTurn turn;
+  private final long checkIntervalMs;
+
+  /** The tokens of the requests that wait for a pass. */
+  private final Deque<Long> waiting = new ArrayDeque<>();
+
+  private PartitionView view;
+  private long highWatermark;
+
+  /** See {@link ReplicaInput.LimitCompaction}; −1 before the first one. */
+  private long limit = -1;
+
+  /** Null while the topic is not compacted. */
+  private CompactionSchedule schedule;
+
+  private CleaningPass pass;
+  private boolean passIsRequested;
+  private long nextCheckNanos;
+  private long checkedBytes;
+
+  /**
+   * The wall clock minus the monotonic clock at the last check. This and the next times are in ms.
+   */
+  private long clockDifference;
+
+  private long dueSince = NOT_DUE;
+  private long retryAt;
+  private long backoff;
+
+  /** An end offset that is not stable yet, and since when it is not. */
+  private long unstableOffset;
+
+  private long unstableSince;
+  private CompactionStatus status = CompactionStatus.NONE;
+
+  Compaction(LogWriter writer, CleanerTurn turn, long checkIntervalMs) {
+    this.writer = writer;
+    this.turn = turn;
+    this.checkIntervalMs = checkIntervalMs;
+  }
+
+  CompactionStatus status() {
+    return status;
+  }
+
+  private long limit() {
+    return limit < 0 ? Long.MAX_VALUE : limit;
+  }
+
+  /** Follows each input of the replica. */
+  void advance(PartitionView newView, long newHighWatermark, long newLimit, Step step) {
+    limit = newLimit;
+    view = newView;
+    highWatermark = newHighWatermark;
+    CompactionSettings settings =
+        view.topic().internal() && limit < 0 ? null : view.topic().compaction();
+    if (!Objects.equals(settings, schedule == null ? null : schedule.settings())) {
+      configure(settings, step);
+    }
+    if (pass != null && pass.outcome() == null) {
+      pass.advance(moment(step), highWatermark, limit(), step);
+    }
+    if (pass != null && pass.outcome() != null) {
+      ended(pass.outcome(), step);
+    }
+    LogState log = writer.log();
+    if (pass == null && log.cleaning().running() != null && !writer.hasCleanerEvent()) {
+      writer.write(new LogEvent.CleaningStopped(), step);
+    }
+    if (schedule == null) {
+      fail(
+          ErrorCode.INVALID_CONFIG,
+          "the topic is not compacted; set its cleanup policy to compact",
+          step);
+    } else if (step.now() >= nextCheckNanos
+        || log.bytes() - checkedBytes >= CompactionSchedule.SMALL_PASS_BYTES) {
+      nextCheckNanos = step.now() + intervalNanos();
+      checkedBytes = log.bytes();
+      step.add(new ReplicaEffect.CheckCompaction());
+    }
+  }
+
+  private long intervalNanos() {
+    return Math.min(checkIntervalMs, schedule.periodMs() / 2) * MS;
+  }
+
+  private void configure(CompactionSettings settings, Step step) {
+    schedule =
+        settings == null ? null : new CompactionSchedule(settings, writer.log(), step.now() / MS);
+    releaseTurn();
+    dueSince = NOT_DUE;
+    retryAt = 0;
+    nextCheckNanos = step.now();
+    report(null, 0, 0);
+  }
+
+  long nextDeadline() {
+    return schedule == null
+        ? Long.MAX_VALUE
+        : Math.min(nextCheckNanos, pass == null ? Long.MAX_VALUE : pass.nextDeadline());
+  }
+
+  void request(long token, Step step) {
+    if (waiting.size() == MAX_WAITING) {
+      answer(waiting.poll(), ErrorCode.REQUEST_TIMED_OUT, "the pass has not ended yet", 0, step);
+    }
+    waiting.add(token);
+    nextCheckNanos = step.now();
+  }
+
+  void check(ReplicaInput.CheckCompaction check, Step step) {
+    if (schedule == null) {
+      return;
+    }
+    clockDifference = check.wallClockMs() - step.now() / MS;
+    Moment at = moment(step);
+    boolean due =
+        pass != null || !waiting.isEmpty() || status.failure() != null || schedule.isDue(at);
+    dueSince = due ? Math.min(dueSince, at.now()) : NOT_DUE;
+    String obstacle =
+        pass != null ? "the pass is still running" : due ? obstacle(at, check.disk(), step) : null;
+    if (pass == null && (!due || obstacle != null)) {
+      turn.leave(this);
+    } else if (pass == null) {
+      obstacle = startInTurn(check.salt(), step);
+    }
+    reportOverdue(at, obstacle);
+  }
+
+  private Moment moment(Step step) {
+    LogState log = writer.log();
+    long now = step.now() / MS;
+    return new Moment(
+        log, Math.min(limit(), log.lastStableOffset(highWatermark)), now, now + clockDifference);
+  }
+
+  /** Why a due pass cannot start; null if it can. */
+  private String obstacle(Moment at, ReplicaInput.Disk disk, Step step) {
+    if (highWatermark < at.log().cleaning().highWatermark()) {
+      String reason = "the replica is still catching up with its leader";
+      fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
+      return reason;
+    }
+    if (!waiting.isEmpty()) {
+      return null;
+    }
+    if (at.now() < retryAt) {
+      nextCheckNanos = Math.min(nextCheckNanos, retryAt * MS);
+      return "the last pass failed: " + status.failure();
+    }
+    boolean inSync = view.state().isr().containsAll(view.state().replicas());
+    boolean needsSpace = disk.nearlyFull() || disk.freeBytes() < 2 * at.log().liveBytes();
+    boolean mayWait =
+        !needsSpace && !schedule.isUrgent(at) && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+    return !inSync && mayWait ? "a replica is out of sync" : null;
+  }
+
+  private String startInTurn(UUID salt, Step step) {
+    long wait = turn.await(this);
+    if (wait > 0 || writer.hasCleanerEvent()) {
+      nextCheckNanos = Math.min(nextCheckNanos, step.now() + Math.max(wait, 5 * MS));
+      return "the node is cleaning other partitions";
+    }
+    passIsRequested = !waiting.isEmpty();
+    boolean erases = passIsRequested || schedule.settings().hasMaxLag();
+    pass = new CleaningPass(writer, schedule, turn.sizes(), salt, erases);
+    pass.start(step);
+    return "the pass is still running";
+  }
+
+  void cleaned(ReplicaInput.Cleaned result, Step step) {
+    if (pass != null && pass.outcome() == null) {
+      pass.cleaned(result, step);
+    }
+  }
+
+  /**
+   * @param before the log without this event
+   */
+  void persisted(LogEvent event, LogState before, Step step) {
+    if (pass != null && pass.outcome() == null) {
+      pass.persisted(event, before, step);
+    }
+    if (schedule != null
+        && (writer.log().endOffset() < before.endOffset()
+            || event instanceof LogEvent.LogRestarted)) {
+      // Other records will get the offsets that the last mark has seen.
+      schedule = new CompactionSchedule(schedule.settings(), writer.log(), step.now() / MS);
+      unstableOffset = 0;
+      releaseTurn();
+    }
+  }
+
+  private void ended(Outcome outcome, Step step) {
+    releaseTurn();
+    nextCheckNanos = step.now() + intervalNanos();
+    if (outcome instanceof Outcome.Done done) {
+      dueSince = NOT_DUE;
+      backoff = 0;
+      retryAt = 0;
+      nextCheckNanos = step.now();
+      report(null, 1, done.freedBytes());
+      step.add(
+          new ReplicaEffect.Report(
+              false, "a cleaning pass freed %d bytes".formatted(done.freedBytes())));
+      while (passIsRequested && !waiting.isEmpty()) {
+        answer(waiting.poll(), ErrorCode.NONE, "", done.freedBytes(), step);
+      }
+    } else if (outcome instanceof Outcome.Failed failed) {
+      backoff = Math.min(MAX_BACKOFF_MS, Math.max(FIRST_BACKOFF_MS, 2 * backoff));
+      retryAt = step.now() / MS + backoff;
+      nextCheckNanos = step.now();
+      report(failed.reason(), 0, 0);
+      step.add(
+          new ReplicaEffect.Report(
+              true,
+              "compaction failed, and is retried in %d s; no record is lost: %s"
+                  .formatted(backoff / 1_000, failed.reason())));
+      fail(ErrorCode.KAFKA_STORAGE_ERROR, failed.reason(), step);
+    } else if (!(outcome instanceof Outcome.Obsolete)) {
+      throw new IllegalArgumentException("unknown outcome " + outcome);
+    }
+  }
+
+  private void report(String failure, int passes, long freedBytes) {
+    status =
+        new CompactionStatus(
+            failure,
+            0,
+            null,
+            status.passes() + passes,
+            status.freedBytes() + freedBytes,
+            writer.log().cleaning().bytes());
+  }
+
+  private void reportOverdue(Moment at, String obstacle) {
+    long stable = at.log().lastStableOffset(highWatermark);
+    if (stable >= unstableOffset) {
+      unstableOffset = at.log().endOffset();
+      unstableSince = at.now();
+    }
+    CompactionSettings settings = schedule.settings();
+    long since = dueSince;
+    String reason = obstacle;
+    if (settings.hasMaxLag() && unstableSince < since) {
+      since = unstableSince;
+      reason =
+          "the record at offset %d is not committed, or its transaction is open".formatted(stable);
+    }
+    long allowed =
+        settings.hasMaxLag() ? Math.max(1_000, settings.maxLagMs() / 2) : 2 * OUT_OF_SYNC_WAIT_MS;
+    long overdue = Math.max(0, at.now() - Math.min(since, at.now()) - allowed);
+    status =
+        new CompactionStatus(
+            status.failure(),
+            overdue,
+            overdue > 0 ? reason : null,
+            status.passes(),
+            status.freedBytes(),
+            at.log().cleaning().bytes());
+  }
+
+  /** Drops the running pass, and lets other replicas of the node clean. */
+  void releaseTurn() {
+    pass = null;
+    turn.leave(this);
+  }
+
+  /** Answers all waiting requests with an error. */
+  void fail(ErrorCode error, String reason, Step step) {
+    while (!waiting.isEmpty()) {
+      answer(waiting.poll(), error, reason, 0, step);
+    }
+  }
+
+  private void answer(long token, ErrorCode error, String reason, long freedBytes, Step step) {
+    CurrentLeader leader = new CurrentLeader(view.state().leader(), view.state().leaderEpoch());
+    step.answer(
+        token, new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
+  }
+}

@@ -1,0 +1,171 @@
+package io.tidemark.replica;
+
+import io.tidemark.log.CleanedRange.Tombstones;
+import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.log.compaction.CleanerProgress.Marked;
+import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.log.compaction.PassPlan;
+
+/**
+ * Decides when a log needs a pass, and whether a pass should sweep. It remembers the last mark, so
+ * that a log without dead records is not read again and again. After a restart it marks once more.
+ *
+ * <p>All times are in ms. {@code now} is monotonic, and {@code wallClockMs} counts from the epoch.
+ */
+final class CompactionSchedule {
+  private static final long DAY_MS = 86_400_000;
+
+  /**
+   * A pass costs several flushes. So fewer new bytes start one only after {@link #SMALL_PASS_MS}.
+   */
+  static final long SMALL_PASS_BYTES = 1 << 20;
+
+  private static final long SMALL_PASS_MS = 300_000;
+  private static final long LEAST_PERIOD_MS = 50;
+
+  /** Each pass begins a file. A sweep after this many passes merges them. */
+  private static final int MAX_WITHOUT_SWEEP = 100;
+
+  private static final long NEVER = Long.MIN_VALUE / 2;
+
+  /**
+   * A log at one moment.
+   *
+   * @param cleanable records below this offset may replace others
+   */
+  record Moment(LogState log, long cleanable, long now, long wallClockMs) {}
+
+  private final CompactionSettings settings;
+  private final long createdAt;
+
+  /**
+   * The last mark: its start, its first dirty offset, and the bytes that were appended before it.
+   */
+  private long markedAt = NEVER;
+
+  private long markedAtWallClockMs = NEVER;
+  private long markedTo;
+  private long markedBytes;
+
+  /** The records that the last mark had to leave: their size, and the first one's timestamp. */
+  private long leftBytes;
+
+  private long youngTimestamp = Long.MIN_VALUE;
+  private boolean partial;
+  private int withoutSweep;
+
+  CompactionSchedule(CompactionSettings settings, LogState log, long now) {
+    this.settings = settings;
+    this.createdAt = now;
+    this.markedTo = log.cleaning().range().firstDirty();
+    this.markedBytes = log.bytes() - (log.liveBytes() - log.cleaning().bytes());
+    this.leftBytes = markedTo < log.cleaning().end() ? log.cleaning().bytes() : 0;
+  }
+
+  CompactionSettings settings() {
+    return settings;
+  }
+
+  /**
+   * The time between two passes over a log that changes. The maximum lag must have room for two
+   * passes, because an open transaction can keep a file until the second one.
+   */
+  long periodMs() {
+    long max = settings.maxLagMs();
+    long period = Math.max((max - settings.minLagMs()) / 4, max / 32);
+    return Math.max(LEAST_PERIOD_MS, Math.min(period, DAY_MS));
+  }
+
+  boolean isDue(Moment at) {
+    return isUrgent(at)
+        || isDirty(at)
+        || hasNews(at) && at.now() - Math.max(markedAt, createdAt) >= DAY_MS
+        || tombstonesAreDue(at);
+  }
+
+  /** Returns whether a pass must not wait for replicas that are out of sync. */
+  boolean isUrgent(Moment at) {
+    if (!settings.hasMaxLag() || at.now() - markedAt < periodMs()) {
+      return false;
+    }
+    // The first pass also erases write-ahead files, which passes without a maximum lag have left.
+    boolean first = markedAt == NEVER && at.log().cleaning().pass() > 0;
+    return first || hasNews(at) || at.log().hasResidue() && at.cleanable() == at.log().endOffset();
+  }
+
+  private boolean hasNews(Moment at) {
+    return at.cleanable() > Math.max(markedTo, at.log().startOffset())
+        && youngTimestamp <= youngAfter(at);
+  }
+
+  private long youngAfter(Moment at) {
+    return settings.minLagMs() == 0 ? Long.MAX_VALUE : at.wallClockMs() - settings.minLagMs();
+  }
+
+  private boolean isDirty(Moment at) {
+    long sinceMark = at.now() - markedAt;
+    long dirty =
+        at.log().bytes() - markedBytes + (sinceMark >= settings.minLagMs() ? leftBytes : 0);
+    return partial
+        || hasNews(at)
+            && dirty >= settings.minCleanableDirtyRatio() * at.log().liveBytes()
+            && (dirty >= SMALL_PASS_BYTES || sinceMark >= SMALL_PASS_MS);
+  }
+
+  private boolean tombstonesAreDue(Moment at) {
+    return haveExpired(at.log(), at.wallClockMs())
+        && (!hasNews(at) || !haveExpired(at.log(), markedAtWallClockMs));
+  }
+
+  private boolean haveExpired(LogState log, long wallClockMs) {
+    Tombstones expiring = log.cleaning().range().expiring();
+    return !expiring.isEmpty() && wallClockMs - expiring.since() >= settings.deleteRetentionMs();
+  }
+
+  /**
+   * @param limit see {@link ReplicaInput.LimitCompaction}
+   */
+  PassPlan.Retained retained(Moment at, long limit) {
+    return new PassPlan.Retained(limit, youngAfter(at), !haveExpired(at.log(), at.wallClockMs()));
+  }
+
+  /**
+   * With the default ratio, a sweep needs a third of the bytes to be dead. It then writes at most
+   * two bytes for each byte that it frees.
+   *
+   * @param at when the mark began
+   * @param erases whether every dead record must leave the disk
+   */
+  boolean isWorthSweeping(Moment at, Marked marked, boolean erases) {
+    CleanerProgress.Bytes bytes = marked.bytes();
+    // Only a sweep lets tombstones begin to expire.
+    long gain =
+        bytes.dead() + (at.log().cleaning().range().expiring().isEmpty() ? bytes.tombstones() : 0);
+    double share = erases ? 0 : Math.min(0.5, settings.minCleanableDirtyRatio()) * 2 / 3;
+    return gain > 0 && gain >= share * bytes.all()
+        || erases && at.log().hasResidue()
+        || haveExpired(at.log(), at.wallClockMs()) && !hasNews(at)
+        || marked.partial()
+        || withoutSweep >= MAX_WITHOUT_SWEEP;
+  }
+
+  /**
+   * @param at when the mark began
+   */
+  void passEnded(Moment at, Marked marked, boolean swept) {
+    markedAt = at.now();
+    markedAtWallClockMs = at.wallClockMs();
+    markedTo = marked.firstDirty();
+    markedBytes = at.log().bytes();
+    leftBytes = share(at.log().liveBytes(), marked.bytes().dirty(), marked);
+    youngTimestamp = marked.youngTimestamp();
+    partial = marked.partial();
+    withoutSweep = swept ? 0 : withoutSweep + 1;
+  }
+
+  /** Estimates the stored size of some records of a pass, which may be compressed. */
+  static long share(long storedBytes, long recordBytes, Marked marked) {
+    return (long) ((double) storedBytes * recordBytes / Math.max(1, marked.bytes().all()));
+  }
+}
