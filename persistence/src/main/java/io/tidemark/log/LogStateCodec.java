@@ -47,9 +47,9 @@ final class LogStateCodec {
   }
 
   private static int sizeOf(Cleaning cleaning) {
- if (cleaning.equals(Cleaning.NONE)) {
- return 0;
-}
+    if (cleaning.equals(Cleaning.NONE)) {
+      return 0;
+    }
     int running = cleaning.running() == null ? 0 : 3 * 8 + sizeOf(cleaning.running().written());
     return sizeOf(cleaning.layout()) + CleanedRange.BYTES + 4 * 8 + 1 + running;
   }

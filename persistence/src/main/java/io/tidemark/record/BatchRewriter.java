@@ -1,6 +1,5 @@
 package io.tidemark.record;
 
-import io.tidemark.common.Compression;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ public final class BatchRewriter {
   private int count;
   private long baseTimestamp;
   private long maxTimestamp;
-  
+
   /** The codec and the type of the timestamps. */
   private int attributes;
 
@@ -71,7 +70,8 @@ public final class BatchRewriter {
 
   private void makeRoomFor(RecordReader record) {
     boolean fits =
-        attributes == attributesOf(source) && (!hasAppendTime() || record.timestamp() == maxTimestamp)
+        attributes == attributesOf(source)
+            && (!hasAppendTime() || record.timestamp() == maxTimestamp)
             && records.size() + record.bodyBytes() <= batchBytes
             && record.offset() - base < WIDEST;
     if (count > 0 && !fits) {

@@ -1,9 +1,9 @@
 package io.tidemark.wire;
 
-import io.tidemark.protocol.CompactRequest;
-import io.tidemark.protocol.CompactResponse;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.Voter;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -90,8 +90,8 @@ final class WireFormat {
     out.putInt(r.preferredReadReplica());
     FetchResponse.Cleaned cleaned = r.cleaned();
     boolean isCleaned = !cleaned.equals(FetchResponse.Cleaned.NONE);
- out.put((byte) (isCleaned ? 1 : 0));
- if (isCleaned) {
+    out.put((byte) (isCleaned ? 1 : 0));
+    if (isCleaned) {
       out.putLong(cleaned.highWatermark())
           .putLong(cleaned.pass())
           .putLong(cleaned.tombstonesRemovedBelow())
@@ -111,7 +111,8 @@ final class WireFormat {
         in.getInt(),
         NOTHING,
         List.of(),
-        in.hasRemaining() && in.get() != 0 ? new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong())
+        in.hasRemaining() && in.get() != 0
+            ? new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong())
             : FetchResponse.Cleaned.NONE);
   }
 

@@ -179,7 +179,9 @@ final class ReplicaViews {
             maxBatchBytes(image, config),
             config.retentionBytes(),
             config.retentionMs(),
-config.timestamps(), TopicName.isInternal(topic.name()), config.compaction()),
+            config.timestamps(),
+            TopicName.isInternal(topic.name()),
+            config.compaction()),
         peers);
   }
 

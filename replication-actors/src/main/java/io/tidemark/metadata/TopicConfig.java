@@ -1,7 +1,7 @@
 package io.tidemark.metadata;
 
-import io.tidemark.wire.WireSerializer;
 import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.wire.WireSerializer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,7 +29,8 @@ public record TopicConfig(
     int maxMessageBytes,
     long retentionBytes,
     long retentionMs,
-TimestampRules timestamps, CompactionSettings compaction) {
+    TimestampRules timestamps,
+    CompactionSettings compaction) {
 
   public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
   public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
@@ -58,7 +59,6 @@ TimestampRules timestamps, CompactionSettings compaction) {
           "compression.lz4.level",
           "compression.type",
           "compression.zstd.level",
-          
           "errors.deadletterqueue.group.enable",
           "file.delete.delay.ms",
           "flush.messages",
@@ -68,10 +68,7 @@ TimestampRules timestamps, CompactionSettings compaction) {
           "leader.replication.throttled.replicas",
           "local.retention.bytes",
           "local.retention.ms",
-          
           "max.decompressed.message.bytes",
-          
-          
           "preallocate",
           "remote.copy.lag.bytes",
           "remote.copy.lag.ms",
@@ -121,7 +118,8 @@ TimestampRules timestamps, CompactionSettings compaction) {
         maxMessageBytes,
         retentionBytes,
         retentionMs,
-TimestampRules.upTo(timestampAfterMaxMs), null);
+        TimestampRules.upTo(timestampAfterMaxMs),
+        null);
   }
 
   /**
@@ -236,7 +234,8 @@ TimestampRules.upTo(timestampAfterMaxMs), null);
         largest,
         bytes,
         ms,
-        new TimestampRules(beforeMax, afterMax, logAppendTime), null);
+        new TimestampRules(beforeMax, afterMax, logAppendTime),
+        null);
   }
 
   private static void requireKnown(String key, String value) {
@@ -252,7 +251,13 @@ TimestampRules.upTo(timestampAfterMaxMs), null);
               RETENTION_BYTES,
               RETENTION_TIME,
               TIMESTAMP_AFTER_MAX,
-TIMESTAMP_BEFORE_MAX, TIMESTAMP_TYPE, CLEANUP_POLICY, DELETE_RETENTION, MIN_CLEANABLE_DIRTY_RATIO, MIN_COMPACTION_LAG, MAX_COMPACTION_LAG));
+              TIMESTAMP_BEFORE_MAX,
+              TIMESTAMP_TYPE,
+              CLEANUP_POLICY,
+              DELETE_RETENTION,
+              MIN_CLEANABLE_DIRTY_RATIO,
+              MIN_COMPACTION_LAG,
+              MAX_COMPACTION_LAG));
     }
   }
 

@@ -222,9 +222,8 @@ final class Compaction {
         && (writer.log().endOffset() < before.endOffset()
             || event instanceof LogEvent.LogRestarted)) {
       // Other records will get the offsets that the last mark has seen.
-      schedule = new CompactionSchedule(schedule.settings(), writer.log(), step.now() / MS);
+      schedule.forget(writer.log());
       unstableOffset = 0;
-      releaseTurn();
     }
   }
 

@@ -58,9 +58,16 @@ final class CompactionSchedule {
   CompactionSchedule(CompactionSettings settings, LogState log, long now) {
     this.settings = settings;
     this.createdAt = now;
-    this.markedTo = log.cleaning().range().firstDirty();
-    this.markedBytes = log.bytes() - (log.liveBytes() - log.cleaning().bytes());
-    this.leftBytes = markedTo < log.cleaning().end() ? log.cleaning().bytes() : 0;
+    forget(log);
+  }
+
+  /** Knows only what the log says about its last sweep. */
+  void forget(LogState log) {
+    markedTo = log.cleaning().range().firstDirty();
+    markedBytes = log.bytes() - (log.liveBytes() - log.cleaning().bytes());
+    leftBytes = markedTo < log.cleaning().end() ? log.cleaning().bytes() : 0;
+    youngTimestamp = Long.MIN_VALUE;
+    partial = false;
   }
 
   CompactionSettings settings() {

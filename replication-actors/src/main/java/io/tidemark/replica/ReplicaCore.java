@@ -147,6 +147,7 @@ public class ReplicaCore {
     if (event instanceof LogTruncated) {
       truncatedRecords += before.endOffset() - log.endOffset();
     }
+    highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
     compaction.persisted(event, before, step);
     if (role instanceof Active active) {
       active.persisted(event, step);
@@ -216,8 +217,7 @@ public class ReplicaCore {
   }
 
   private void takeRole(Step step) {
-    if (!writer.isBusy() && writer.log().isHalfCopied()) {
-      // Only the leader that began the copy could complete it, and it must not be served as a log.
+    if (!writer.isBusy() && isDroppedBeforeRole(writer.log())) {
       writer.write(new LogEvent.LogRestarted(writer.log().startOffset()), step);
     }
     if (writer.isBusy()) {
@@ -254,6 +254,11 @@ public class ReplicaCore {
     } else {
       role = Idle.UNATTACHED;
     }
+  }
+
+  /** A half copy must not lead, and only the leader that began the copy could complete it. */
+  boolean isDroppedBeforeRole(LogState log) {
+    return log.isHalfCopied();
   }
 
   /** The commit rule that this replica uses as a leader. */
@@ -354,7 +359,7 @@ public class ReplicaCore {
 
   /** The epoch by which an unclean election ranks this log. A half copy counts as an empty log. */
   public int lastEpoch() {
-    return log().isHalfCopied() ? -1 : log().lastEpoch();
+    return isDroppedBeforeRole(log()) ? -1 : log().lastEpoch();
   }
 
   /** Number of records that were truncated since the start, to follow leaders. */

@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
-import io.tidemark.metadata.TimestampRules;
 import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.metadata.TimestampRules;
 
 /**
  * The settings of a topic that its replicas need.
@@ -19,7 +19,9 @@ public record TopicRules(
     int maxBatchBytes,
     long retentionBytes,
     long retentionMs,
-TimestampRules timestamps, boolean internal, CompactionSettings compaction) {
+    TimestampRules timestamps,
+    boolean internal,
+    CompactionSettings compaction) {
   public static final long UNLIMITED = -1;
 
   /** For a topic that keeps the producers' timestamps and is not compacted. */
@@ -35,7 +37,9 @@ TimestampRules timestamps, boolean internal, CompactionSettings compaction) {
         maxBatchBytes,
         retentionBytes,
         retentionMs,
-        TimestampRules.upTo(timestampAfterMaxMs), internal, null);
+        TimestampRules.upTo(timestampAfterMaxMs),
+        internal,
+        null);
   }
 
   /** Rules without retention limits. */

@@ -31,9 +31,9 @@ class CleanedLogReplicationTest {
     scenario.settle();
     partition.write("gone=1", "kept=1");
     scenario.crash(B);
-    scenario.elect(A, 1, A);
- partition.pass(40_000);
- partition.write(later);
+    scenario.elect(A, 2, A);
+    scenario.pump();
+    partition.write(later);
     partition.compact(A);
   }
 
@@ -60,7 +60,7 @@ class CleanedLogReplicationTest {
 
     scenario.restart(B);
     catchUp();
-    scenario.elect(B, 2, A, B);
+    scenario.elect(B, 3, A, B);
     scenario.settle();
 
     assertEquals("1:kept=1", partition.records(B));
@@ -116,7 +116,7 @@ class CleanedLogReplicationTest {
   void c04_a_copy_begins_again_in_the_next_leader_epoch() {
     copyHalf();
 
-    scenario.elect(A, 2, A);
+    scenario.elect(A, 3, A);
     partition.runUntil(() -> partition.log(B).isEmpty());
     catchUp();
 
@@ -129,7 +129,7 @@ class CleanedLogReplicationTest {
     assertEquals(-1, scenario.replica(B).core.lastEpoch());
 
     scenario.crash(A);
-    scenario.electUncleanly(B, 2);
+    scenario.electUncleanly(B, 3);
     scenario.settle();
 
     assertTrue(scenario.replica(B).core.isLeader());
@@ -139,7 +139,7 @@ class CleanedLogReplicationTest {
   private void followUncleanLeader() {
     scenario.isolate(A);
     scenario.restart(B);
-    scenario.electUncleanly(B, 2);
+    scenario.electUncleanly(B, 3);
     scenario.settle();
     scenario.heal(A);
   }
@@ -188,7 +188,7 @@ class CleanedLogReplicationTest {
     partition.compact(A);
     scenario.heal(B);
     catchUp();
-    scenario.elect(B, 2, A, B);
+    scenario.elect(B, 3, A, B);
     scenario.settle();
 
     assertEquals(1, partition.write(batch).baseOffset());
@@ -231,7 +231,7 @@ class CleanedLogReplicationTest {
     long token = scenario.compact(B);
     partition.runUntil(() -> scenario.replica(B).cleaning != null);
 
-    scenario.elect(B, 2, A, B);
+    scenario.elect(B, 3, A, B);
     scenario.cleanersHold = false;
     scenario.settle();
 

@@ -1,6 +1,5 @@
 package io.tidemark.replica;
 
-import java.util.ArrayList;
 import static io.tidemark.log.compaction.CompactionSettings.DEFAULT;
 import static io.tidemark.replica.CompactedPartition.DAY;
 import static io.tidemark.replica.CompactedPartition.TINY;
@@ -34,6 +33,7 @@ import io.tidemark.record.RecordBatches;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaScenario;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -117,7 +117,9 @@ class CleanerTest {
     assertEquals("1:a=2 2:b=1", partition.records(1));
     assertEquals(
         List.of("8 1", "8 2"),
-        partition.batches(1).stream().map(it -> it.attributes() + " " + (it.records().get(0).timestamp() - TIME)).toList());
+        partition.batches(1).stream()
+            .map(it -> it.attributes() + " " + (it.records().get(0).timestamp() - TIME))
+            .toList());
   }
 
   @Test
@@ -218,7 +220,7 @@ class CleanerTest {
       seen.add(partition.records(1));
 
       partition.scenario.replica(1).core.close();
-partition.scenario.crash(1);
+      partition.scenario.crash(1);
       partition.scenario.restart(1);
       partition.compact(1);
 

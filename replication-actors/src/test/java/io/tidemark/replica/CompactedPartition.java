@@ -1,6 +1,5 @@
 package io.tidemark.replica;
 
-import io.tidemark.metadata.TimestampRules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CleanerSizes;
 import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.metadata.TimestampRules;
 import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.ParsedBatches;
@@ -50,9 +50,8 @@ final class CompactedPartition {
   }
 
   static TopicRules rules(CompactionSettings settings, int maxBatchBytes, boolean internal) {
- long all = TopicRules.UNLIMITED;
-    return new TopicRules(
-        1, maxBatchBytes, all, all, TimestampRules.upTo(all), internal, settings);
+    long all = TopicRules.UNLIMITED;
+    return new TopicRules(1, maxBatchBytes, all, all, TimestampRules.upTo(all), internal, settings);
   }
 
   /** One replica, which leads. */

@@ -136,7 +136,7 @@ class CompactionScheduleTest {
     partition.pass(MINUTE);
     long written = partition.log(1).sequenceNr();
     partition.scenario.deleteBefore(1, 3);
- partition.scenario.pump();
+    partition.scenario.pump();
 
     partition.pass(MINUTE);
 

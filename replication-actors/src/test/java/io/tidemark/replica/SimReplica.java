@@ -2,6 +2,7 @@ package io.tidemark.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replication.LeaderCore;
 import io.tidemark.replication.ReplicaSettings;
@@ -108,6 +109,17 @@ public final class SimReplica {
             return true;
           }
         };
+      }
+    };
+  }
+
+  /** Leads and follows with a part of a cleaned log. */
+  public static ReplicaCore keepingHalfCopies(
+      int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
+    return new ReplicaCore(self, partition, settings, throttle) {
+      @Override
+      boolean isDroppedBeforeRole(LogState log) {
+        return false;
       }
     };
   }

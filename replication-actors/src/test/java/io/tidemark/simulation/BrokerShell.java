@@ -14,6 +14,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.CatchUpScheduler;
+import io.tidemark.replication.CleanerTurn;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
@@ -67,7 +68,8 @@ final class BrokerShell {
             new TokenBucket(bytes),
             new TokenBucket(bytes),
             new CatchUpScheduler(sim.shape.catchUps()),
-            new CatchUpScheduler(sim.shape.catchUps()));
+            new CatchUpScheduler(sim.shape.catchUps()),
+            new CleanerTurn(sim.compaction.sizes()));
     this.core =
         sim.rules.broker(
             new BrokerCore.Setup(

@@ -87,7 +87,10 @@ final class Clients {
       createInternal(TopicName.GROUPS);
       createInternal(TopicName.TRANSACTIONS);
     }
-    if (sim.profile == Profile.TRANSACTIONS) {
+    if (sim.profile.compacts()) {
+      sim.compaction.requestPasses();
+    }
+    if (sim.profile.hasCopiers()) {
       new Copier(this, "a").start();
       new Copier(this, "b").start();
       new CommittedReader(this).read();

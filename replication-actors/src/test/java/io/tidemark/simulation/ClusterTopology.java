@@ -43,10 +43,22 @@ record ClusterTopology(
       int replicas,
       int minInsync,
       boolean unclean,
-      String retentionTime) {
+      String retentionTime,
+      Map<String, String> compaction) {
+    TopicSpec(
+        String name,
+        int partitions,
+        int replicas,
+        int minInsync,
+        boolean unclean,
+        String retentionTime) {
+      this(name, partitions, replicas, minInsync, unclean, retentionTime, Map.of());
+    }
+
     /** In order, so that a replay prints the same each time. */
     Map<String, String> configs() {
-      return new TreeMap<>(
+      Map<String, String> all = new TreeMap<>(compaction);
+      all.putAll(
           Map.of(
               TopicConfig.MIN_INSYNC_REPLICAS,
               String.valueOf(minInsync),
@@ -56,6 +68,7 @@ record ClusterTopology(
               "2048",
               TopicConfig.RETENTION_TIME,
               retentionTime));
+      return all;
     }
   }
 
@@ -101,7 +114,7 @@ record ClusterTopology(
       return new TopicSpec(name, 3, 3, 2, false, "unlimited");
     }
     int replicas = chance.happens(0.15) ? 2 : Math.min(nodes, 3 + chance.below(5) / 4);
-    boolean unclean = profile.odd && chance.happens(0.25);
+    boolean unclean = profile.odd && chance.happens(profile.compacts() ? 0.4 : 0.25);
     int minInsync = unclean && chance.happens(0.7) ? 1 : 1 + chance.below(Math.min(3, replicas));
     String retention = profile.odd && chance.happens(0.2) ? "700 ms" : "unlimited";
     return new TopicSpec(
@@ -110,7 +123,18 @@ record ClusterTopology(
         replicas,
         minInsync,
         unclean,
-        retention);
+        retention,
+        profile.compacts() ? compaction(chance) : Map.of());
+  }
+
+  /** Without a maximum lag, most passes are those that a client requests. */
+  private static Map<String, String> compaction(SeededRandom chance) {
+    return Map.of(
+        TopicConfig.CLEANUP_POLICY, "compact,delete",
+        TopicConfig.DELETE_RETENTION, chance.oneOf(List.of("0", "0", "200")),
+        TopicConfig.MIN_COMPACTION_LAG, chance.oneOf(List.of("0", "0", "0", "150")),
+        TopicConfig.MAX_COMPACTION_LAG,
+            chance.oneOf(List.of("800", "2000", "2000", "" + Long.MAX_VALUE)));
   }
 
   boolean hasRetention() {

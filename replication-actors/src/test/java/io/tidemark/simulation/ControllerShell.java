@@ -143,7 +143,11 @@ final class ControllerShell {
           }
           ControllerInput report =
               new ControllerInput.LogEndReported(
-                  ask.partition(), to, ask.broker().epoch(), replica.core().lastEpoch(), log.endOffset());
+                  ask.partition(),
+                  to,
+                  ask.broker().epoch(),
+                  replica.core().lastEpoch(),
+                  log.endOffset());
           sim.network.send(
               to,
               node.id,

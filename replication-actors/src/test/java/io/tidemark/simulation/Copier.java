@@ -110,6 +110,7 @@ final class Copier implements SimProducer.Shell {
     this.records =
         new SimProducer(
             TransactionWatch.TOPIC, Acks.ALL, chance.happens(0.5) ? 1 : 1_024, TIMEOUT, this);
+    sim.compaction.giveKeys(records);
   }
 
   void start() {

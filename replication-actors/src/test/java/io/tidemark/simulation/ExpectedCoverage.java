@@ -46,17 +46,27 @@ final class ExpectedCoverage {
     "quorum-vote truncation-at-divergence truncation-of-epochs-only truncation-restart"
   };
 
+  private static final String COMPACTION =
+      "sweep-finished tombstones-removed copy-begun copy-begun-again half-copy-dropped"
+          + " cleaned-log-dropped pass-truncated compact-NONE fault-leader-fails-during-copy"
+          + " fault-cleaned-log-diverges";
+
   private ExpectedCoverage() {}
 
   static List<String> of(Profile profile) {
     List<String> names = new ArrayList<>();
     if (profile == Profile.HOSTILE) {
       for (Fault.Kind kind : Fault.Kind.values()) {
-        names.add(kind.counter());
+        if (!kind.needsCompaction()) {
+          names.add(kind.counter());
+        }
       }
       for (String line : BRANCHES) {
         names.addAll(List.of(line.split(" ")));
       }
+    }
+    if (profile.compacts()) {
+      names.addAll(List.of(COMPACTION.split(" ")));
     }
     return names;
   }

@@ -45,7 +45,13 @@ record Fault(int index, long step, Kind kind, long salt) {
     CHANGE_VOTERS,
     REMOVE_CONTROLLER,
     FAIL_SNAPSHOTS,
-    STRAY_MESSAGE;
+    STRAY_MESSAGE,
+    LEADER_FAILS_DURING_COPY,
+    CLEANED_LOG_DIVERGES;
+
+    boolean needsCompaction() {
+      return this == LEADER_FAILS_DURING_COPY || this == CLEANED_LOG_DIVERGES;
+    }
 
     String counter() {
       return "fault-" + name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');

@@ -48,6 +48,12 @@ final class FaultInjector {
       case LAST_REPLICA_FAILS -> {
         return faults.partitions().lastReplicaFails(salt);
       }
+      case LEADER_FAILS_DURING_COPY -> {
+        return faults.partitions().cleaning.leaderFailsDuringCopy(salt);
+      }
+      case CLEANED_LOG_DIVERGES -> {
+        return faults.partitions().cleaning.cleanedLogDiverges(salt);
+      }
       case LATE_PROPOSAL -> faults.partitions().armLateProposal(salt);
       case OVERRULED_CONTROLLER -> {
         return faults.overrule(salt);

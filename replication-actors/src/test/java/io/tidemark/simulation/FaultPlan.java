@@ -111,6 +111,9 @@ final class FaultPlan {
     if (profile == Profile.LEASES) {
       return chance.oneOf(SILENCE);
     }
+    if (profile.compacts() && chance.happens(0.2)) {
+      return chance.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
+    }
     if (profile.odd && chance.happens(0.2)) {
       return chance.oneOf(ODD);
     }

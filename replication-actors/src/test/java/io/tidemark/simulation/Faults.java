@@ -307,6 +307,7 @@ final class Faults {
       node.slowUntil = 0;
       node.slowDiskUntil = 0;
       node.fullUntil = 0;
+      node.cleanerHangsUntil = 0;
       node.setClock(0, 1);
       if (!node.isUp()) {
         node.start();

@@ -48,6 +48,16 @@ enum Mutant {
   PREPARED_TIMES_OUT(TransactionMutants.PreparedTimesOut::new, Profile.TRANSACTIONS),
   OPEN_TRANSACTION_FORGOTTEN(
       TransactionMutants.OpenTransactionForgotten::new, Profile.TRANSACTIONS),
+  FOLLOWER_GOES_ON(CompactionMutants.FollowerGoesOn::new, Profile.COMPACTION),
+  PASSES_MIXED(CompactionMutants.PassesMixed::new, Profile.COMPACTION),
+  THRESHOLD_IS_END(CompactionMutants.ThresholdIsEnd::new, Profile.COMPACTED_TRANSACTIONS),
+  PASS_SURVIVES_TRUNCATION(CompactionMutants.PassSurvivesTruncation::new, Profile.COMPACTION),
+  ABOVE_LSO(CompactionMutants.AboveLso::new, Profile.COMPACTED_TRANSACTIONS),
+  ABORTED_KEY_COUNTS(CompactionMutants.AbortedKeyCounts::new, Profile.COMPACTED_TRANSACTIONS),
+  PRODUCERS_FORGOTTEN(CompactionMutants.ProducersForgotten::new, Profile.COMPACTION),
+  EPOCHS_MERGED(CompactionMutants.EpochsMerged::new, Profile.COMPACTION),
+  ONE_ROUND_ONLY(CompactionMutants.OneRoundOnly::new, Profile.COMPACTION),
+  TRUNCATION_KEEPS_CLEANED(CompactionMutants.TruncationKeepsCleaned::new, Profile.COMPACTION),
   LEASE_FROM_ANSWER(LeaseMutants.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMutants.Unconfirmed::new, Profile.LEASES),
   LEASE_REPORT_ACCEPTED(LeaseMutants.ReportAccepted::new, Profile.LEASES);

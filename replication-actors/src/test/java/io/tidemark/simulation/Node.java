@@ -34,6 +34,7 @@ final class Node {
   long slowUntil;
   long slowDiskUntil;
   long fullUntil;
+  long cleanerHangsUntil;
   private boolean unclean;
   private boolean lost;
   private final Set<PartitionId> removed = new LinkedHashSet<>();
@@ -129,7 +130,7 @@ final class Node {
   }
 
   SimulatedLog logOrNew(PartitionId partition) {
-    return logs.computeIfAbsent(partition, SimulatedLog::new);
+    return logs.computeIfAbsent(partition, sim.compaction::newLog);
   }
 
   /** Whether acknowledged records may be gone, and that has not been reported yet. */

@@ -14,7 +14,7 @@ import java.util.List;
 
 /** Faults of one partition, while all others of the same brokers are well. */
 final class PartitionFaults {
-  private static final int ALL = -1;
+  static final int ALL = -1;
 
   private final Simulation sim;
   private final Faults faults;
@@ -22,13 +22,15 @@ final class PartitionFaults {
   private int stalledFollower;
   private long stalledUntil;
   private SeededRandom lateProposal;
+  final CleaningFaults cleaning;
 
   PartitionFaults(Simulation sim, Faults faults) {
     this.sim = sim;
     this.faults = faults;
+    this.cleaning = new CleaningFaults(sim, faults);
   }
 
-  private void stall(PartitionId partition, int follower, long nanos) {
+  void stall(PartitionId partition, int follower, long nanos) {
     stalled = partition;
     stalledFollower = follower;
     stalledUntil = sim.now + nanos;
@@ -48,8 +50,7 @@ final class PartitionFaults {
    */
   boolean lastReplicaFails(SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
-    List<PartitionId> possible = new ArrayList<>();
-    image.partitions().forEach((id, state) -> addIfUnclean(id, state, image, possible));
+    List<PartitionId> possible = mayElectUncleanly();
     if (possible.isEmpty()) {
       return false;
     }
@@ -70,6 +71,13 @@ final class PartitionFaults {
           faults.restartAfter(leader, 1_000 * MS + salt.below(900 * MS));
         });
     return true;
+  }
+
+  List<PartitionId> mayElectUncleanly() {
+    MetadataImage image = sim.invariants.image();
+    List<PartitionId> possible = new ArrayList<>();
+    image.partitions().forEach((id, state) -> addIfUnclean(id, state, image, possible));
+    return possible;
   }
 
   private static void addIfUnclean(

@@ -57,6 +57,7 @@ final class ProducerClient implements SimProducer.Shell {
     Duration timeout = Duration.ofMillis(clients.chance().oneOf(List.of(600, 1_000, 2_000)));
     int batchBytes = clients.chance().oneOf(List.of(1, 1_024, 1_024));
     this.core = new SimProducer(topic.name(), acks, batchBytes, timeout, this);
+    sim.compaction.giveKeys(core);
   }
 
   void start() {

@@ -10,6 +10,10 @@ enum Profile {
   LEASES(6_000, 24, 0.02, 0.02, 0.04, 0, false, false),
   /** The hostile world, with coordinators and with clients that use transactions. */
   TRANSACTIONS(3_000, 10, 0.005, 0.02, 0.005, 5, true, true),
+  /** The hostile world, with compacted topics. */
+  COMPACTION(2_500, 14, 0.01, 0.02, 0.01, 5, true, true),
+  /** Transactions that write to a compacted topic. */
+  COMPACTED_TRANSACTIONS(3_500, 10, 0.005, 0.02, 0.005, 5, true, true),
   /** Three nodes with coordinators, without faults and clients: a test says what happens. */
   SCRIPTED(0, 0, 0, 0, 0, 0, false, false);
 
@@ -53,6 +57,14 @@ enum Profile {
   }
 
   boolean hasCoordinators() {
-    return this == TRANSACTIONS || this == SCRIPTED;
+    return hasCopiers() || this == SCRIPTED;
+  }
+
+  boolean hasCopiers() {
+    return this == TRANSACTIONS || this == COMPACTED_TRANSACTIONS;
+  }
+
+  boolean compacts() {
+    return this == COMPACTION || this == COMPACTED_TRANSACTIONS;
   }
 }

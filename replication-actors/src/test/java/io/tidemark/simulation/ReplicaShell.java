@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
@@ -32,6 +33,7 @@ final class ReplicaShell {
   private final PendingRequests pendingRequests = new PendingRequests();
   private final Map<Long, Runnable> refusals = new TreeMap<>();
   private boolean stopped;
+  private final CleanerShell cleaner = new CleanerShell(this);
 
   /** What the invariants saw of it last. */
   final Seen seen = new Seen();
@@ -44,6 +46,9 @@ final class ReplicaShell {
     long stableAt;
     long stable;
     long logSequence = -1;
+
+    /** The log when invariants 21 to 23 last looked at it. */
+    LogState cleaned = LogState.EMPTY;
   }
 
   ReplicaShell(BrokerShell broker, PartitionId partition) {
@@ -95,6 +100,9 @@ final class ReplicaShell {
 
   void stop() {
     stopped = true;
+    if (sim.profile.compacts()) {
+      core.close();
+    }
     refusals.values().forEach(Runnable::run);
     refusals.clear();
   }
@@ -109,6 +117,7 @@ final class ReplicaShell {
   void step(ReplicaInput input) {
     long now = node.clock();
     List<ReplicaEffect> effects = core.on(input, now);
+    sim.compaction.stepped(this);
     sim.invariants.replicaStepped(this);
     sim.transactions.stepped(this);
     for (ReplicaEffect effect : effects) {
@@ -167,6 +176,10 @@ final class ReplicaShell {
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       node.after(
           1, Kind.LOCAL, "retention", () -> give(new ReplicaInput.CheckRetention(sim.now / MS)));
+    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
+      cleaner.check();
+    } else if (effect instanceof ReplicaEffect.Clean clean) {
+      cleaner.clean(clean.cleaner());
     } else if (effect instanceof ReplicaEffect.Report report) {
       if (sim.trace.isLive()) {
         sim.trace.note(node + " " + partition.partition() + ": " + report.message());

@@ -12,6 +12,7 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -121,6 +122,10 @@ final class ResponseChecker {
     SimulatedBatch known = watch.ghost().at(batch.baseOffset());
     boolean same =
         known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
+    if (!same && sim.profile.compacts()) {
+      CompactionWatch.hasWrittenRecords(batch, expected, watch.ghost()::at, "a reader");
+      same = true;
+    }
     if (!same || batch.baseOffset() > expected) {
       throw new Violation(
           "8",
@@ -160,8 +165,9 @@ final class ResponseChecker {
     Map<Long, Long> values = new HashMap<>();
     for (SimulatedBatch batch : ghost.committed()) {
       for (Record record : batch.batch().records()) {
-        if (record.value().remaining() == Long.BYTES) {
-          values.put(record.offset(), record.value().getLong(record.value().position()));
+        ByteBuffer value = KeyedRecords.valueOf(record);
+        if (value.remaining() == Long.BYTES) {
+          values.put(record.offset(), value.getLong(value.position()));
         }
       }
     }

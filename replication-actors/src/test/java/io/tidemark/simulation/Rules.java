@@ -5,6 +5,9 @@ import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Request;
@@ -53,6 +56,15 @@ class Rules {
   /** The state of its log that a replica receives. */
   LogState reported(LogState log) {
     return log;
+  }
+
+  /** The state of a compacted topic's log after an event. */
+  LogState applied(LogState log, LogEvent event) {
+    return log.apply(event);
+  }
+
+  CleanerProgress clean(Cleaner cleaner, BatchSource source, long wallClockMs) {
+    return cleaner.step(source, wallClockMs);
   }
 
   /** What a quorum member finds after a restart. */

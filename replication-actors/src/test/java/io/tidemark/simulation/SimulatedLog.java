@@ -1,15 +1,21 @@
 package io.tidemark.simulation;
 
+import io.tidemark.log.BatchReader;
+import io.tidemark.log.EntrySource;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LogRestarted;
+import io.tidemark.log.LogEventCodec;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * One log on a disk: its events, of which the last one may be on its way, and of which only a part
@@ -30,6 +36,18 @@ final class SimulatedLog {
   private int flushed;
   private boolean unchained;
 
+  /**
+   * Null unless the topic is compacted. {@code batches} then has the batches as they were written.
+   */
+  private final WrittenBatches originals;
+
+  private final Rules rules;
+
+  /** The events as the journal stores them, as far as a read has needed them. */
+  private final Map<LogEvent, ByteBuffer> encoded = new java.util.IdentityHashMap<>();
+
+  private BatchReader reader = new BatchReader(this::readEvents, "log");
+
   /** Up to here the log is known to hold what was committed. */
   long verified;
 
@@ -37,6 +55,12 @@ final class SimulatedLog {
   int inspected;
 
   SimulatedLog(PartitionId partition) {
+    this(partition, null, new Rules());
+  }
+
+  SimulatedLog(PartitionId partition, WrittenBatches originals, Rules rules) {
+    this.originals = originals;
+    this.rules = rules;
     this.partition = partition;
     states.add(LogState.EMPTY);
   }
@@ -78,14 +102,17 @@ final class SimulatedLog {
     if (events.size() > written) {
       throw new Violation("log", "two writes at once: " + events.get(written) + ", " + event);
     }
-    states.add(state().apply(event));
+    if (originals != null && event instanceof BatchesAppended appended) {
+      appended.content().list().forEach(originals::note);
+    }
+    states.add(rules.applied(state(), event));
     events.add(event);
   }
 
   /** The event in flight is written. */
   LogState complete() {
     written++;
-    track(events.get(written - 1), states.get(written - 1).endOffset());
+    track(written - 1);
     return state();
   }
 
@@ -156,9 +183,10 @@ final class SimulatedLog {
     if (keep < written) {
       written = keep;
       flushed = Math.min(flushed, keep);
+      reader = new BatchReader(this::readEvents, "log");
       batches.clear();
       for (int i = 0; i < written; i++) {
-        track(events.get(i), states.get(i).endOffset());
+        track(i);
       }
       shortened();
     }
@@ -169,7 +197,7 @@ final class SimulatedLog {
     long same = Long.MAX_VALUE;
     for (LogEvent event : events.subList(keep, written)) {
       if (event instanceof LogEvent.LogTruncated truncated) {
-        same = Math.min(same, truncated.endOffset());
+        same = originals == null ? Math.min(same, truncated.endOffset()) : 0;
       } else if (event instanceof LogRestarted || event instanceof LogEvent.SnapshotInstalled) {
         same = 0;
       }
@@ -182,8 +210,26 @@ final class SimulatedLog {
     inspected = Math.min(inspected, batches.size());
   }
 
-  private void track(LogEvent event, long endBefore) {
-    if (event instanceof BatchesAppended appended) {
+  private void track(int number) {
+    LogEvent event = events.get(number);
+    LogState after = states.get(number + 1);
+    long endBefore = states.get(number).endOffset();
+    boolean emptied =
+        event instanceof LogRestarted && after.isEmpty()
+            || event instanceof LogEvent.SnapshotInstalled
+            || after.cleaning().highWatermark() < states.get(number).cleaning().highWatermark();
+    if (emptied) {
+      batches.clear();
+      inspected = 0;
+      verified = 0;
+    } else if (event instanceof BatchesAppended appended && originals != null) {
+      for (RecordBatch batch : appended.content().list()) {
+        long from = batches.isEmpty() ? endBefore : Math.max(endBefore, last().end());
+        originals
+            .of(batch, from)
+            .forEach(it -> batches.add(SimulatedBatch.of(it, chain(endBefore))));
+      }
+    } else if (event instanceof BatchesAppended appended) {
       for (RecordBatch batch : appended.content().list()) {
         batches.add(SimulatedBatch.of(batch, chain(endBefore)));
       }
@@ -192,10 +238,6 @@ final class SimulatedLog {
         batches.remove(batches.size() - 1);
       }
       shortened();
-    } else if (event instanceof LogRestarted || event instanceof LogEvent.SnapshotInstalled) {
-      batches.clear();
-      inspected = 0;
-      verified = 0;
     } else if (event instanceof LogEvent.LogStartAdvanced advanced) {
       startsAt(advanced.startOffset());
     } else if (event instanceof LogEvent.SnapshotTaken taken) {
@@ -257,6 +299,9 @@ final class SimulatedLog {
 
   /** As a log is read: whole batches, at least one if there is any. */
   ByteBuffer read(long from, long limit, int maxBytes) {
+    if (originals != null) {
+      return read(state(), from, limit, maxBytes);
+    }
     int index = indexOf(from);
     if (index == batches.size() || batches.get(index).base() >= limit) {
       return NOTHING;
@@ -272,6 +317,34 @@ final class SimulatedLog {
       bytes += batch.remaining();
     }
     return RecordBatches.join(found);
+  }
+
+  /** Reads a compacted log with the real reader, in its present state or an earlier one. */
+  ByteBuffer read(LogState log, long from, long limit, int maxBytes) {
+    try {
+      return reader.read(log, from, limit, maxBytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Events are gone as soon as the log's state allows their deletion. */
+  private void readEvents(String id, long from, EntrySource.Visitor visitor) {
+    long next = Math.max(from, state().firstLiveSequenceNr());
+    while (next <= written
+        && visitor.entry(
+            next,
+            encoded
+                .computeIfAbsent(events.get((int) next - 1), SimulatedLog::encode)
+                .duplicate())) {
+      next++;
+    }
+  }
+
+  private static ByteBuffer encode(LogEvent event) {
+    ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
+    LogEventCodec.encode(event, bytes);
+    return bytes.flip();
   }
 
   @Override

@@ -44,6 +44,7 @@ final class Simulation {
   long wallClockJumpMs;
 
   final TransactionWatch transactions = new TransactionWatch(this);
+  final CompactionWatch compaction = new CompactionWatch(this);
 
   /**
    * What one simulation is made from.
@@ -152,7 +153,7 @@ final class Simulation {
   void run() {
     nodes.forEach(Node::start);
     clients.start();
-    while (trace.steps() < profile.steps) {
+    while (trace.steps() < profile.steps || now < faults.partitions().cleaning.busyUntil) {
       faults.due(trace.steps());
       step();
     }
@@ -160,9 +161,11 @@ final class Simulation {
     comesToRest();
     clients.probe();
     comesToRest();
+
     invariants.atRest();
     clients.checkReceipts();
     transactions.atRest();
+    compaction.comesToRest();
   }
 
   private void comesToRest() {

@@ -33,14 +33,22 @@ class SimulationTest {
     }
 
     for (Fault.Kind fault : Fault.Kind.values()) {
-      assertTrue(coverage.counts().get(fault.counter()) > 0, "never came: " + fault);
+      assertTrue(
+          fault.needsCompaction() || coverage.counts().get(fault.counter()) > 0,
+          "never came: " + fault);
     }
   }
 
   @TestFactory
   Stream<DynamicTest> milder_worlds_violate_nothing() {
     return Stream.of(
-            Profile.CALM, Profile.LOSSY, Profile.CRASHY, Profile.LEASES, Profile.TRANSACTIONS)
+            Profile.CALM,
+            Profile.LOSSY,
+            Profile.CRASHY,
+            Profile.LEASES,
+            Profile.TRANSACTIONS,
+            Profile.COMPACTION,
+            Profile.COMPACTED_TRANSACTIONS)
         .map(
             profile ->
                 DynamicTest.dynamicTest(

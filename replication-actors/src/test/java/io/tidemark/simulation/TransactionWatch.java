@@ -124,6 +124,10 @@ final class TransactionWatch {
       List<RecordBatch> batches = RecordBatches.list(fetched.records());
       List<RecordBatch> shown = AbortedRecords.drop(batches, fetched.abortedTransactions());
       for (RecordBatch batch : batches) {
+        if (sim.profile.compacts() && !batch.isTransactional()) {
+          showsOnlyCommitted(by, batch, shown.contains(batch));
+          continue;
+        }
         sim.coverage.count(shown.contains(batch) ? "committed-batch-read" : "batch-hidden");
         check(
             shown.contains(batch) == isVisible(id, batch),
@@ -133,6 +137,19 @@ final class TransactionWatch {
             shown.contains(batch) ? "shows" : "hides",
             batch.baseOffset());
       }
+    }
+  }
+
+  /** A cleaned batch no longer says to which transactions its records belonged. */
+  private void showsOnlyCommitted(ReplicaShell by, RecordBatch cleaned, boolean shown) {
+    for (Record record : cleaned.records()) {
+      SimulatedBatch written = sim.invariants.partition(by.partition).ghost().at(record.offset());
+      check(
+          shown && written != null && isVisible(by.partition, written.batch()),
+          "17",
+          "%s hides the cleaned record at %d, or it is not committed",
+          by.node,
+          record.offset());
     }
   }
 
@@ -153,7 +170,7 @@ final class TransactionWatch {
 
   /** Invariant 19: what has yet to end; null for nothing. */
   String missing() {
-    if (sim.profile != Profile.TRANSACTIONS) {
+    if (!sim.profile.hasCopiers()) {
       return null;
     }
     if (!running.isEmpty()) {
@@ -182,7 +199,7 @@ final class TransactionWatch {
   }
 
   void atRest() {
-    if (sim.profile != Profile.TRANSACTIONS) {
+    if (!sim.profile.hasCopiers()) {
       return;
     }
     List<PartitionId> outputs = List.of(first(TOPIC), new PartitionId(first(TOPIC).topicId(), 1));
@@ -238,7 +255,7 @@ final class TransactionWatch {
     for (SimulatedBatch stored : ghost.committed()) {
       for (Record record :
           isVisible(id, stored.batch()) ? stored.batch().records() : List.<Record>of()) {
-        ByteBuffer value = record.value().duplicate();
+        ByteBuffer value = KeyedRecords.valueOf(record).duplicate();
         if (attempts.get(value.getInt()).visible.add(value.getInt())) {
           copied.computeIfAbsent(value.getInt(), input -> new ArrayList<>()).add(value.getLong());
         } else {

@@ -76,9 +76,7 @@ class ErasureTest {
     await().atMost(Duration.ofMinutes(1)).until(() -> !values("idle").contains("old address"));
     TIDEMARK.stop(3);
     write("idle", "person", null);
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> !values("idle").contains(SECRET));
+    await().atMost(Duration.ofMinutes(1)).until(() -> !values("idle").contains(SECRET));
     assertFalse(filesWithSecret().isEmpty());
 
     TIDEMARK.restart(3);

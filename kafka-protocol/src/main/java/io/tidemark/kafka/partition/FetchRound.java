@@ -163,7 +163,8 @@ final class FetchRound {
             -1,
             request.rackId(),
             isolation,
-!mustSeeBatches(), true),
+            !mustSeeBatches(),
+            true),
         fetched -> {
           // Only the first batch of a response may exceed the limits.
           boolean fits = found == 0 || fetched.sizeInBytes() <= largest;

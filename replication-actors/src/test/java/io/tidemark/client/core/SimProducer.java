@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /** A producer's core, for a shell outside of this package. */
 public final class SimProducer {
@@ -37,6 +38,9 @@ public final class SimProducer {
   private final String topic;
   private final ProducerCore core;
   private final Shell shell;
+
+  /** Gives a record its key before it is sent. */
+  public UnaryOperator<ProducerRecord<ByteBuffer, ByteBuffer>> keys = UnaryOperator.identity();
 
   /**
    * @param batchBytes with 1, each record fills a batch, and as many are under way as may be
@@ -60,7 +64,7 @@ public final class SimProducer {
   public void send(long token, int partition, long timestamp, ByteBuffer value, long now) {
     ProducerRecord<ByteBuffer, ByteBuffer> record =
         new ProducerRecord<>(topic, partition, timestamp, null, value, List.of());
-    perform(core.send(ProducerFixture.outgoing(record, token), now));
+    perform(core.send(ProducerFixture.outgoing(keys.apply(record), token), now));
   }
 
   public void answered(long requestId, ProduceResponse response, long now) {

@@ -1,0 +1,83 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.log.Cleaning;
+import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.log.compaction.Cleaner;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.simulation.Scheduler.Kind;
+
+/** Runs the steps of a replica's real cleaner, as the replica's actor does. */
+final class CleanerShell {
+  private final ReplicaShell replica;
+
+  /** The cleaner whose next step has not run yet. */
+  private Cleaner next;
+
+  private boolean running;
+
+  CleanerShell(ReplicaShell replica) {
+    this.replica = replica;
+  }
+
+  void check() {
+    Simulation sim = replica.node.sim;
+    replica.node.after(
+        1,
+        Kind.LOCAL,
+        "compaction",
+        () ->
+            replica.give(
+                new ReplicaInput.CheckCompaction(sim.now / MS, disk(), sim.chance.uuid())));
+  }
+
+  private ReplicaInput.Disk disk() {
+    boolean full = replica.node.fullUntil > replica.node.sim.now;
+    return new ReplicaInput.Disk(full ? 0 : Long.MAX_VALUE, full);
+  }
+
+  /** Most steps take no time, so that passes do not use up the steps of a simulation. */
+  void clean(Cleaner cleaner) {
+    Simulation sim = replica.node.sim;
+    boolean slow = sim.chance.happens(0.15);
+    if (running && !slow) {
+      next = cleaner;
+    } else {
+      replica.node.after(
+          slow ? sim.chance.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(cleaner));
+    }
+  }
+
+  private void run(Cleaner first) {
+    if (replica.node.cleanerHangsUntil > replica.node.sim.now) {
+      replica.node.after(50 * MS, Kind.DISK, "the cleaner hangs", () -> run(first));
+      return;
+    }
+    running = true;
+    for (next = first; next != null && !replica.isStopped(); ) {
+      Cleaner cleaner = next;
+      next = null;
+      replica.give(step(cleaner));
+    }
+    running = false;
+  }
+
+  /** Only a pass that has ended may miss its events. */
+  private ReplicaInput step(Cleaner cleaner) {
+    Simulation sim = replica.node.sim;
+    LogState read = cleaner.plan().log();
+    try {
+      BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
+      return new ReplicaInput.Cleaned(
+          cleaner, sim.rules.clean(cleaner, source, sim.now / MS), null, disk());
+    } catch (IllegalStateException e) {
+      Cleaning.Running pass = replica.log.state().cleaning().running();
+      if (pass != null && pass.began() == read.cleaning().running().began()) {
+        throw new Violation("24", "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
+      }
+      return new ReplicaInput.Cleaned(cleaner, null, e.getMessage(), disk());
+    }
+  }
+}

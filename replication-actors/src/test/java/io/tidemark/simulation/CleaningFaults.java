@@ -1,0 +1,94 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.util.List;
+
+/** Faults that need a leader which has cleaned its log while all its followers were behind. */
+final class CleaningFaults {
+  private final Simulation sim;
+  private final Faults faults;
+
+  /** The partition whose leader fails during the next copy; null for none. */
+  private PartitionId copied;
+
+  private Runnable failure;
+
+  /** The world is not healed before this time, because an unclean election takes long. */
+  long busyUntil;
+
+  CleaningFaults(Simulation sim, Faults faults) {
+    this.sim = sim;
+    this.faults = faults;
+  }
+
+  /** The leader fails when a follower has copied a part of its log. So a half copy is elected. */
+  boolean leaderFailsDuringCopy(SeededRandom salt) {
+    return leaveFollowersBehind(
+        salt,
+        (id, leader) -> {
+          copied = id;
+          failure =
+              () -> {
+                faults.crash(leader, false, salt);
+                faults.restartAfter(leader, 2_000 * MS);
+              };
+        });
+  }
+
+  void copies(ReplicaShell follower) {
+    if (follower.partition.equals(copied) && !follower.log.state().isEmpty()) {
+      copied = null;
+      sim.scheduler.add(sim.now + 1, Kind.FAULT, 0, "the leader fails during a copy", failure);
+    }
+  }
+
+  /**
+   * The leader is isolated until an unclean election has replaced it, and must then truncate. Its
+   * pass has ended before, or hangs until after the truncation.
+   */
+  boolean cleanedLogDiverges(SeededRandom salt) {
+    return leaveFollowersBehind(
+        salt,
+        (id, leader) -> {
+          long away = 1_200 * MS + salt.below(400 * MS);
+          if (salt.happens(0.5)) {
+            leader.cleanerHangsUntil = sim.now + away + 300 * MS;
+          }
+          sim.network.isolate(leader.id, away);
+          for (Node other : sim.nodes()) {
+            if (other != leader && other.isUp()) {
+              faults.seen(other, leader, leader.broker().core().incarnation());
+            }
+          }
+        });
+  }
+
+  private boolean leaveFollowersBehind(
+      SeededRandom salt, java.util.function.BiConsumer<PartitionId, Node> then) {
+    List<PartitionId> possible = faults.partitions().mayElectUncleanly();
+    if (possible.isEmpty() || busyUntil > 0) {
+      return false;
+    }
+    PartitionId id = salt.oneOf(possible);
+    Node leader = sim.node(sim.invariants.image().partition(id).leader());
+    long nanos = (2 * sim.shape.replication().lagTimeMaxMs() + 50) * MS;
+    busyUntil = sim.now + nanos + 2_000 * MS;
+    faults.partitions().stall(id, PartitionFaults.ALL, nanos + 50 * MS);
+    leader.after(
+        nanos,
+        Kind.FAULT,
+        "a pass without followers",
+        () -> {
+          ReplicaShell replica = sim.replicaAt(leader.id, id);
+          if (replica != null && !faults.isHealed()) {
+            replica.asked(new CompactRequest(id, -1), answer -> {});
+            then.accept(id, leader);
+          }
+        });
+    return true;
+  }
+}

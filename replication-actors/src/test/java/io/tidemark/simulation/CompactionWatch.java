@@ -1,0 +1,248 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.core.SimProducer;
+import io.tidemark.common.PartitionState;
+import io.tidemark.log.CleanedRange;
+import io.tidemark.log.LogState;
+import io.tidemark.log.ProducerStates;
+import io.tidemark.log.Transactions;
+import io.tidemark.log.compaction.CleanerSizes;
+import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+
+/**
+ * Invariants 21 to 24. It compares the batches that a log serves with the written batches that they
+ * stand for. All other invariants look at the written ones.
+ */
+final class CompactionWatch {
+  private final Simulation sim;
+  private final Map<PartitionId, WrittenBatches> written = new HashMap<>();
+
+  CompactionWatch(Simulation sim) {
+    this.sim = sim;
+  }
+
+  SimulatedLog newLog(PartitionId id) {
+    return sim.profile.compacts()
+        ? new SimulatedLog(id, written.computeIfAbsent(id, it -> new WrittenBatches()), sim.rules)
+        : new SimulatedLog(id);
+  }
+
+  void giveKeys(SimProducer producer) {
+    if (sim.profile.compacts()) {
+      producer.keys = KeyedRecords::keyed;
+    }
+  }
+
+  /** So small that passes need several rounds and events, and sometimes run out of marks. */
+  CleanerSizes sizes() {
+    SeededRandom chance = sim.chance;
+    return sim.profile.compacts()
+        ? new CleanerSizes(
+            24 * (4 + chance.below(16)),
+            chance.happens(0.2) ? 2 : 4_096,
+            300 + chance.below(3_000),
+            1 + chance.below(800),
+            1 + chance.below(400))
+        : CleanerSizes.DEFAULT;
+  }
+
+  /** Such passes do not wait for replicas that are out of sync. */
+  void requestPasses() {
+    List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
+    if (!ids.isEmpty()) {
+      sim.askReplica(
+          0,
+          sim.chance.oneOf(sim.nodes()).id,
+          new CompactRequest(sim.chance.oneOf(ids), -1),
+          it -> sim.coverage.count("compact-" + it.error()));
+    }
+    if (!sim.faults.isHealed()) {
+      sim.clients.after(sim.chance.below(150 * MS), "compact now", this::requestPasses);
+    }
+  }
+
+  /**
+   * Checks a log when a pass, a copy or a truncation has changed it, and when it begins to lead.
+   */
+  void stepped(ReplicaShell replica) {
+    if (!sim.profile.compacts() || replica.core().log() == null) {
+      return;
+    }
+    LogState before = replica.seen.cleaned;
+    LogState log = replica.log.state();
+    replica.seen.cleaned = log;
+    count(before, log);
+    boolean leads = replica.core().isLeader();
+    boolean changed =
+        log.cleaning().pass() != before.cleaning().pass()
+            || before.isHalfCopied()
+            || log.endOffset() < before.endOffset()
+            || leads && !replica.seen.leads;
+    if (log.isHalfCopied() && !leads) {
+      sim.faults.partitions().cleaning.copies(replica);
+    } else if (changed && log.cleaning().highWatermark() > 0) {
+      check(replica.log, replica.node);
+    }
+  }
+
+  private void count(LogState before, LogState log) {
+    if (log.sequenceNr() != before.sequenceNr() + 1) {
+      return;
+    }
+    CleanedRange range = log.cleaning().range();
+    boolean switched = log.cleaning().pass() == log.sequenceNr();
+    if (switched && log.cleaning().began() > 0) {
+      sim.coverage.count("sweep-finished");
+      if (range.tombstonesRemovedBelow() > before.cleaning().range().tombstonesRemovedBelow()) {
+        sim.coverage.count("tombstones-removed");
+      }
+    } else if (switched) {
+      sim.coverage.count(before.isHalfCopied() ? "copy-begun-again" : "copy-begun");
+    } else if (range.highWatermark() < before.cleaning().highWatermark()) {
+      sim.coverage.count(before.isHalfCopied() ? "half-copy-dropped" : "cleaned-log-dropped");
+    } else if (before.cleaning().running() != null && log.endOffset() < before.endOffset()) {
+      sim.coverage.count("pass-truncated");
+    }
+  }
+
+  private void check(SimulatedLog log, Node holder) {
+    LogState state = log.state();
+    long start = state.startOffset();
+    List<RecordBatch> served = servedBy(log);
+    long next = start;
+    for (RecordBatch batch : served) {
+      if (batch.baseOffset() > next || batch.baseOffset() < next && next > start) {
+        break;
+      }
+      batch.validate();
+      hasWrittenRecords(batch, start, log::at, holder);
+      next = batch.nextOffset();
+    }
+    if (next != state.endOffset()) {
+      throw new Violation(
+          "22", "%s serves no batch for offset %d of %s".formatted(holder, next, log));
+    }
+    List<RecordBatch> originals = log.batches().stream().map(SimulatedBatch::batch).toList();
+    List<Long> expected = KeyedRecords.live(originals, start);
+    List<Long> found = KeyedRecords.live(served, start);
+    if (!expected.equals(found)) {
+      throw new Violation(
+          "21",
+          "%s has the values at %s, but those at %s were written last: %s"
+              .formatted(holder, found, expected, log));
+    }
+    // Deleted records and unclean elections make a log forget producers without any cleaning.
+    if (start == 0 && !sim.invariants.partition(log.partition()).wasUnclean()) {
+      knowsProducers(log, originals, holder);
+    }
+  }
+
+  private static List<RecordBatch> servedBy(SimulatedLog log) {
+    LogState state = log.state();
+    return RecordBatches.list(log.read(state.startOffset(), state.endOffset(), Integer.MAX_VALUE));
+  }
+
+  /** From an offset on, the batch has only written records, and their leader epoch. */
+  static void hasWrittenRecords(
+      RecordBatch batch, long from, LongFunction<SimulatedBatch> written, Object holder) {
+    for (long offset : List.of(Math.max(from, batch.baseOffset()), batch.lastOffset())) {
+      SimulatedBatch original = written.apply(offset);
+      if (original == null || original.epoch() != batch.leaderEpoch()) {
+        throw new Violation(
+            "22",
+            "%s has epoch %d at offset %d, where %s was written"
+                .formatted(holder, batch.leaderEpoch(), offset, original));
+      }
+    }
+    for (Record record : batch.records()) {
+      if (record.offset() >= from
+          && !written.apply(record.offset()).batch().records().contains(record)) {
+        throw new Violation(
+            "22", "%s has another record at offset %d".formatted(holder, record.offset()));
+      }
+    }
+  }
+
+  private static void knowsProducers(SimulatedLog log, List<RecordBatch> originals, Node holder) {
+    ProducerStates all = ProducerStates.EMPTY;
+    for (RecordBatch batch : originals) {
+      all = all.append(batch, batch.baseOffset(), Long.MAX_VALUE);
+    }
+    List<Object> known = summaryOf(log.state().producers());
+    if (!summaryOf(all).equals(known)) {
+      throw new Violation(
+          "23",
+          "%s knows the producers %s, but %s was written: %s"
+              .formatted(holder, known, summaryOf(all), log));
+    }
+  }
+
+  private static List<Object> summaryOf(ProducerStates producers) {
+    Map<Long, Object> last = new TreeMap<>();
+    producers
+        .asMap()
+        .forEach(
+            (id, batches) -> {
+              ProducerStates.Batch batch = batches.get(batches.size() - 1);
+              last.put(
+                  id, List.of(batch.baseOffset(), batch.producerEpoch(), batch.lastSequence()));
+            });
+    Transactions transactions = producers.transactions();
+    return List.of(
+        last, new TreeMap<>(transactions.markers()), new TreeMap<>(transactions.open()).keySet());
+  }
+
+  /** Invariant 24: every pass ends, and with a maximum lag every log loses all dead records. */
+  void comesToRest() {
+    if (!sim.profile.compacts()) {
+      return;
+    }
+    long end = sim.now + Simulation.TIMEOUT;
+    for (Node node : sim.nodes()) {
+      for (PartitionId id : sim.invariants.image().partitionsOn(node.id)) {
+        while (!isAtRest(node, id)) {
+          if (sim.now > end) {
+            throw new Violation(
+                "24", "%s never finishes cleaning %s".formatted(node, node.log(id)));
+          }
+          for (long until = sim.now + 100 * MS; sim.now < until; ) {
+            sim.step();
+          }
+        }
+      }
+    }
+  }
+
+  private boolean isAtRest(Node node, PartitionId id) {
+    MetadataImage image = sim.invariants.image();
+    CompactionSettings settings = image.topicsById().get(id.topicId()).config().compaction();
+    if (settings == null || image.partition(id).leader() == PartitionState.NO_LEADER) {
+      return true;
+    }
+    SimulatedLog log = node.log(id);
+    LogState state = log.state();
+    if (state.cleaning().running() != null || state.isHalfCopied()) {
+      return false;
+    }
+    check(log, node);
+    if (!settings.hasMaxLag() || !state.transactions().open().isEmpty()) {
+      return true;
+    }
+    List<RecordBatch> served = servedBy(log);
+    int records = served.stream().mapToInt(it -> it.isControl() ? 0 : it.recordCount()).sum();
+    return records == KeyedRecords.live(served, state.startOffset()).size() && !state.hasResidue();
+  }
+}

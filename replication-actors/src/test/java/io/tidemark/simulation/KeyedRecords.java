@@ -1,0 +1,90 @@
+package io.tidemark.simulation;
+
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.common.Header;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.TransactionMarker;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The records of compacted topics, and a model of what they mean that shares no code with the
+ * cleaner.
+ */
+final class KeyedRecords {
+  private static final int KEYS = 12;
+  private static final String VALUE = "value";
+
+  private KeyedRecords() {}
+
+  /**
+   * A quarter are tombstones, with their value in a header. An eighth replace only some older
+   * records.
+   */
+  static ProducerRecord<ByteBuffer, ByteBuffer> keyed(
+      ProducerRecord<ByteBuffer, ByteBuffer> plain) {
+    SeededRandom chance = new SeededRandom(plain.value().hashCode());
+    ByteBuffer key = ByteBuffer.wrap(new byte[] {(byte) chance.below(KEYS)});
+    int kind = chance.below(8);
+    List<Header> headers =
+        switch (kind) {
+          case 0, 1 -> List.of(new Header(VALUE, plain.value()));
+          case 2 -> List.of(KeepFrom.header(chance.below(60)));
+          default -> List.of();
+        };
+    return new ProducerRecord<>(
+        plain.topic(),
+        plain.partition(),
+        plain.timestamp(),
+        key,
+        kind < 2 ? null : plain.value(),
+        headers);
+  }
+
+  static ByteBuffer valueOf(Record record) {
+    return record.value() == null ? record.headers().get(0).value() : record.value();
+  }
+
+  /**
+   * The offsets of the committed values that no committed record replaces or deletes, newest first.
+   */
+  static List<Long> live(List<RecordBatch> batches, long start) {
+    List<Long> live = new ArrayList<>();
+    Map<Long, Boolean> commits = new HashMap<>();
+    long[] replacedBelow = new long[KEYS];
+    for (int i = batches.size() - 1; i >= 0; i--) {
+      RecordBatch batch = batches.get(i);
+      if (batch.isControl()) {
+        commits.put(batch.producerId(), TransactionMarker.of(batch).commit());
+      } else if (!batch.isTransactional() || commits.getOrDefault(batch.producerId(), false)) {
+        List<Record> records = batch.records();
+        for (int j = records.size() - 1; j >= 0 && records.get(j).offset() >= start; j--) {
+          if (isLive(records.get(j), replacedBelow)) {
+            live.add(records.get(j).offset());
+          }
+        }
+      }
+    }
+    return live;
+  }
+
+  private static boolean isLive(Record record, long[] replacedBelow) {
+    if (record.key() == null) {
+      return true;
+    }
+    int key = record.key().get(record.key().position());
+    boolean live = record.offset() >= replacedBelow[key] && record.value() != null;
+    long replaces = record.offset();
+    if (record.value() != null && !record.headers().isEmpty()) {
+      ByteBuffer keepFrom = record.headers().get(0).value();
+      replaces = keepFrom == null ? 0 : Math.min(replaces, keepFrom.getLong(keepFrom.position()));
+    }
+    replacedBelow[key] = Math.max(replacedBelow[key], replaces);
+    return live;
+  }
+}
