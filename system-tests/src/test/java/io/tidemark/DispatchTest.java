@@ -71,7 +71,8 @@ class DispatchTest {
               "Groups GroupRequest",
               "refused: GroupCoordinator handles the others",
               "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
-                  + " DescribeProducers JoinGroup OfPrincipal SyncGroup WriteMarker"),
+                  + " JoinGroup OfPrincipal SyncGroup WriteMarker ConsumerHeartbeat PatternMatched"
+                  + " DescribeProducers RemoveMember ReserveMemberId"),
           new Exemption(
               "LeaderRole ReplicaRequest",
               "refused with INVALID_REQUEST",
@@ -122,8 +123,8 @@ class DispatchTest {
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
-              "ClassicHeartbeat DeleteGroup DescribeGroup DescribeProducers FetchOffsets"
-                  + " JoinGroup Leave ListGroups OfPrincipal SyncGroup WriteMarker"),
+              "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets Leave ListGroups OfPrincipal"
+                  + " DescribeProducers RemoveMember ReserveMemberId SyncGroup WriteMarker"),
           new Exemption(
               "TransactionActor TransactionEffect",
               "all results go to the caller",

@@ -115,14 +115,20 @@ final class GroupAdmin {
                         && it.error() == ErrorCode.GROUP_ID_NOT_FOUND
                     ? CompletableFuture.completedFuture(
                         new GroupDescribed(
-                            ErrorCode.NONE, GroupState.EMPTY, "", "", List.of(), List.of()))
+                            ErrorCode.NONE,
+                            GroupState.EMPTY,
+                            "",
+                            "",
+                            List.of(),
+                            List.of(),
+                            List.of(),
+                            0))
                     : CompletableFuture.failedFuture(thrown));
   }
 
   private static Map<String, List<TopicPartition>> membersOf(
       GroupDescribed group, Map<UUID, String> names) {
     Map<String, List<TopicPartition>> members = new TreeMap<>();
-    group.classicMembers().forEach(it -> members.put(it.member().id(), List.of()));
     for (ListedMember member : group.members()) {
       members.put(
           member.id(),

@@ -35,7 +35,9 @@ final class GroupCoordinatorClient {
 
   /** Fails with {@link GroupException}. */
   CompletionStage<List<CommittedOffset>> committedOffsets(String groupId) {
-    return ask(new FetchOffsets(groupId), OffsetsFetched.class).thenApply(OffsetsFetched::offsets);
+    // Kafka's clients commit a negative offset for none.
+    return ask(new FetchOffsets(groupId), OffsetsFetched.class)
+        .thenApply(all -> all.offsets().stream().filter(it -> it.offset() >= 0).toList());
   }
 
   /**

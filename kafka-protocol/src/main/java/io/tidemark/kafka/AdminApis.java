@@ -11,10 +11,12 @@ import io.tidemark.kafka.admin.TopicRequests;
 import io.tidemark.kafka.admin.UserRequests;
 import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.kafka.group.GroupAdminRequests;
+import io.tidemark.kafka.group.GroupDescriptions;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AddRaftVoterRequest;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
 import org.apache.kafka.common.requests.DeleteGroupsRequest;
@@ -96,9 +98,15 @@ final class AdminApis {
     handlers.restrict(ApiKeys.DESCRIBE_LOG_DIRS, Operation.DESCRIBE);
   }
 
-  static void addGroups(Handlers handlers, GroupAdminRequests groups) {
+  static void addGroups(Handlers handlers, int brokerId, BrokerApi broker) {
+    var groups = new GroupAdminRequests(brokerId, broker);
+    var descriptions = new GroupDescriptions(broker);
     handlers.addSteps(ApiKeys.LIST_GROUPS, ListGroupsRequest.class, groups::list);
-    handlers.addSteps(ApiKeys.DESCRIBE_GROUPS, DescribeGroupsRequest.class, groups::describe);
+    handlers.addSteps(ApiKeys.DESCRIBE_GROUPS, DescribeGroupsRequest.class, descriptions::classic);
+    handlers.addSteps(
+        ApiKeys.CONSUMER_GROUP_DESCRIBE,
+        ConsumerGroupDescribeRequest.class,
+        descriptions::consumer);
     handlers.addSteps(ApiKeys.DELETE_GROUPS, DeleteGroupsRequest.class, groups::delete);
     handlers.addSteps(ApiKeys.OFFSET_DELETE, OffsetDeleteRequest.class, groups::deleteOffsets);
   }

@@ -8,8 +8,6 @@ import io.tidemark.kafka.common.Exchange;
 import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.kafka.group.ConsumerHeartbeats;
 import io.tidemark.kafka.group.CoordinatorRequests;
-import io.tidemark.kafka.group.GroupAdminRequests;
-import io.tidemark.kafka.group.Members;
 import io.tidemark.kafka.group.MembershipRequests;
 import io.tidemark.kafka.group.OffsetRequests;
 import io.tidemark.kafka.group.TxnOffsetCommits;
@@ -137,9 +135,8 @@ final class RequestRouter {
   }
 
   private void addGroups(int brokerId, BrokerApi broker) {
-    Members members = new Members();
-    MembershipRequests memberships = new MembershipRequests(broker, members);
-    OffsetRequests offsets = new OffsetRequests(broker, members);
+    MembershipRequests memberships = new MembershipRequests(broker);
+    OffsetRequests offsets = new OffsetRequests(broker);
     handlers.add(
         ApiKeys.FIND_COORDINATOR,
         FindCoordinatorRequest.class,
@@ -147,18 +144,18 @@ final class RequestRouter {
     handlers.addWithClient(ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::join);
     handlers.add(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::sync);
     handlers.add(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::heartbeat);
-    handlers.add(ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::leave);
+    handlers.addSteps(ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::leave);
     handlers.addWithClient(
         ApiKeys.CONSUMER_GROUP_HEARTBEAT,
         ConsumerGroupHeartbeatRequest.class,
-        new ConsumerHeartbeats(broker, members)::answer);
+        new ConsumerHeartbeats(broker)::answer);
     handlers.add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::commit);
     handlers.add(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::fetch);
-    AdminApis.addGroups(handlers, new GroupAdminRequests(brokerId, broker, members));
+    AdminApis.addGroups(handlers, brokerId, broker);
     handlers.add(
         ApiKeys.TXN_OFFSET_COMMIT,
         TxnOffsetCommitRequest.class,
-        new TxnOffsetCommits(broker, members)::answer);
+        new TxnOffsetCommits(broker)::answer);
   }
 
   private void addTransactions(int brokerId, BrokerApi broker) {

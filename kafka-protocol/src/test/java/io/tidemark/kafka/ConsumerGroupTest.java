@@ -186,7 +186,7 @@ class ConsumerGroupTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"EAGER", "OPAQUE", "KIP_848"})
+  @EnumSource(names = {"EAGER", "OPAQUE"})
   void the_older_of_two_members_with_one_name_is_fenced(Protocol protocol)
       throws InterruptedException {
     String name = "fenced-" + protocol;
@@ -200,15 +200,17 @@ class ConsumerGroupTest {
     }
   }
 
-  @Test
-  void a_native_consumer_and_one_of_kafka_share_a_group() throws Exception {
-    KIT.createTopic("mixed", PARTITIONS);
+  @ParameterizedTest
+  @EnumSource(names = {"EAGER", "COOPERATIVE", "KIP_848"})
+  void a_native_consumer_and_one_of_kafka_share_a_group(Protocol protocol) throws Exception {
+    String name = "mixed-" + protocol;
+    KIT.createTopic(name, PARTITIONS);
     List<String> natively = Collections.synchronizedList(new ArrayList<>());
     DrainingControl<?> control =
         Consumer.committableSource(
                 ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string())
-                    .withGroupId("mixed"),
-                Subscriptions.topics("mixed"))
+                    .withGroupId(name),
+                Subscriptions.topics(name))
             .map(
                 message -> {
                   natively.add(message.record().value());
@@ -218,18 +220,18 @@ class ConsumerGroupTest {
                 Committer.sink(CommitterSettings.create(KIT.client())),
                 Consumer::createDrainingControl)
             .run(KIT.system());
-    List<String> all = new ArrayList<>(produce("mixed", 0, 60));
+    List<String> all = new ArrayList<>(produce(name, 0, 60));
     await(() -> natively.size() == 60);
 
-    try (Member kafka = new Member("mixed", "mixed", Protocol.EAGER.settings)) {
+    try (Member kafka = new Member(name, name, protocol.settings)) {
       await(() -> kafka.assigned.size() == 3);
-      all.addAll(produce("mixed", 60, 120));
+      all.addAll(produce(name, 60, 120));
       await(() -> natively.size() + kafka.values.size() == 120);
       assertEquals(30, kafka.values.size());
 
       control.drainAndShutdown().toCompletableFuture().get(60, TimeUnit.SECONDS);
       await(() -> kafka.assigned.size() == PARTITIONS);
-      all.addAll(produce("mixed", 120, 180));
+      all.addAll(produce(name, 120, 180));
       await(() -> natively.size() + kafka.values.size() == 180);
       natively.addAll(kafka.values);
     }

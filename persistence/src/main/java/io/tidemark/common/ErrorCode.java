@@ -43,6 +43,8 @@ public enum ErrorCode {
   INVALID_GROUP_ID(24, false),
   /** The group does not have this member, or removed it after a session timeout. */
   UNKNOWN_MEMBER_ID(25, false),
+  /** The session timeout of a Kafka consumer is outside of the allowed range. */
+  INVALID_SESSION_TIMEOUT(26, false),
   /** The member must join its group again. */
   REBALANCE_IN_PROGRESS(27, false),
   /** The offsets of the group and their metadata would be too large. */
@@ -135,6 +137,14 @@ public enum ErrorCode {
   INCONSISTENT_CLUSTER_ID(104, false),
   /** An AlterPartition request contains a replica that cannot be in sync. */
   INELIGIBLE_REPLICA(107, false),
+  /** The heartbeat of a Kafka consumer has an outdated epoch; it must join again (KIP-848). */
+  FENCED_MEMBER_EPOCH(110, false),
+  /** Another Kafka consumer still has this {@code group.instance.id} (KIP-848). */
+  UNRELEASED_INSTANCE_ID(111, false),
+  /** The coordinator has no assignor of this name (KIP-848). */
+  UNSUPPORTED_ASSIGNOR(112, false),
+  /** A Kafka consumer has not had a partition ever since the epoch of its commit (KIP-1251). */
+  STALE_MEMBER_EPOCH(113, false),
   /** The member is already a voter with another directory. */
   DUPLICATE_VOTER(126, false),
   VOTER_NOT_FOUND(127, false),

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A member of a group with opaque assignments, as it has joined.
+ * A member of Kafka's classic protocol, as it has joined.
  *
  * @param id see {@link MemberIds}
  * @param rebalanceTimeoutMs how long the others wait for it in a rebalance
@@ -20,11 +20,11 @@ public record ClassicMembership(
     int sessionTimeoutMs,
     int rebalanceTimeoutMs,
     List<Protocol> protocols) {
-  public static final int MAX_REBALANCE_TIMEOUT_MS = 1_800_000;
+  /** Kafka Streams is a consumer that assigns under this name. */
+  private static final String STREAMS = "stream";
 
   public ClassicMembership {
     Stream.of(id, clientId, host).forEach(Objects::requireNonNull);
-    rebalanceTimeoutMs = Math.min(rebalanceTimeoutMs, MAX_REBALANCE_TIMEOUT_MS);
     protocols = List.copyOf(protocols);
   }
 
@@ -35,7 +35,7 @@ public record ClassicMembership(
     }
   }
 
-  /** A member with its work, which only the members can read. */
+  /** A member with its work, in the format of the group's protocol type. */
   public record Assigned(ClassicMembership member, ByteBuffer assignment) {}
 
   /** Its input for an assignor; empty when it does not support that one. */
@@ -46,12 +46,26 @@ public record ClassicMembership(
         .findFirst();
   }
 
+  /** Its subscription, if it is a consumer and its metadata is readable. */
+  public Optional<ConsumerProtocol.Subscription> subscription() {
+    return protocols.stream()
+        .findFirst()
+        .flatMap(it -> ConsumerProtocol.subscription(it.metadata()));
+  }
+
+  /** Whether it is a consumer that can also work with the coordinator's assignment. */
+  public boolean acceptsAnyAssignor(String protocolType) {
+    return protocolType.equals(ConsumerProtocol.TYPE)
+        && metadata(STREAMS).isEmpty()
+        && subscription().isPresent();
+  }
+
   /** An upper estimate of its size in a record. */
   public int estimatedBytes() {
-    return 128
-        + 3 * (id.length() + clientId.length() + host.length())
+    return 24
+        + TextSize.of(List.of(id, clientId, host))
         + protocols.stream()
-            .mapToInt(it -> 32 + 3 * it.name().length() + it.metadata().remaining())
+            .mapToInt(it -> 12 + TextSize.of(it.name()) + it.metadata().remaining())
             .sum();
   }
 }

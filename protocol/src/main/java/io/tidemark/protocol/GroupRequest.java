@@ -24,6 +24,10 @@ import java.util.Objects;
   @JsonSubTypes.Type(value = GroupRequest.JoinGroup.class, name = "join-group"),
   @JsonSubTypes.Type(value = GroupRequest.SyncGroup.class, name = "sync-group"),
   @JsonSubTypes.Type(value = GroupRequest.ClassicHeartbeat.class, name = "classic-heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.ReserveMemberId.class, name = "reserve-member-id"),
+  @JsonSubTypes.Type(value = GroupRequest.RemoveMember.class, name = "remove-member"),
+  @JsonSubTypes.Type(value = GroupRequest.ConsumerHeartbeat.class, name = "consumer-heartbeat"),
+  @JsonSubTypes.Type(value = GroupRequest.PatternMatched.class, name = "pattern-matched"),
   @JsonSubTypes.Type(value = GroupRequest.DescribeGroup.class, name = "describe-group"),
   @JsonSubTypes.Type(value = GroupRequest.DeleteGroup.class, name = "delete-group"),
   @JsonSubTypes.Type(value = GroupRequest.DeleteOffsets.class, name = "delete-offsets"),
@@ -91,6 +95,23 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       long sequence,
       List<CommittedOffset> offsets)
       implements GroupRequest {
+    private static final long NO_VERSION = -1;
+
+    /**
+     * A commit of one of Kafka's clients. Those have no versions, and their connection orders their
+     * commits. They may commit a negative offset, which stands for none.
+     *
+     * @param generation the generation of a classic member, or the epoch of KIP-848
+     */
+    public static CommitOffsets ofKafka(
+        String groupId, String memberId, int generation, List<CommittedOffset> offsets) {
+      return new CommitOffsets(groupId, memberId, generation, NO_VERSION, 0, offsets);
+    }
+
+    boolean fromKafka() {
+      return version == NO_VERSION;
+    }
+
     public CommitOffsets with(List<CommittedOffset> others) {
       return new CommitOffsets(groupId, memberId, generation, version, sequence, others);
     }
@@ -177,10 +198,10 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /**
-   * Joins a group in which a member assigns the work, by Kafka's classic protocol. The answer comes
-   * when all members have joined.
+   * Joins a group by Kafka's classic protocol. The answer comes when all classic members have
+   * joined.
    *
-   * @param isNew whether the member's ID is used for the first time
+   * @param isNew whether the member's ID is used for the first time, and was not reserved
    * @param protocolType the kind of work, such as {@code connect}
    */
   record JoinGroup(String groupId, boolean isNew, String protocolType, ClassicMembership member)
@@ -209,6 +230,68 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   record ClassicHeartbeat(String groupId, String memberId, int generation) implements GroupRequest {
     public ClassicHeartbeat {
       Objects.requireNonNull(memberId, "memberId");
+    }
+  }
+
+  /**
+   * Lets one {@link JoinGroup} use this ID. A client that never gets an answer then leaves no
+   * member behind (KIP-394).
+   */
+  record ReserveMemberId(String groupId, String memberId) implements GroupRequest {
+    public ReserveMemberId {
+      if (memberId.length() > MemberIds.MAX_LENGTH) {
+        throw new IllegalArgumentException("a member id of " + memberId.length() + " characters");
+      }
+    }
+  }
+
+  /**
+   * A classic member leaves, or an operator removes a member. An unknown member is an error.
+   *
+   * @param memberId may name a static member by {@link MemberIds#ofInstance}
+   */
+  record RemoveMember(String groupId, String memberId) implements GroupRequest {
+    public RemoveMember {
+      Objects.requireNonNull(memberId, "memberId");
+    }
+  }
+
+  /**
+   * The heartbeat of a consumer of KIP-848.
+   *
+   * @param epoch the member epoch that it knows, or one of the constants
+   * @param owned the partitions that it reads; null when they have not changed
+   */
+  record ConsumerHeartbeat(
+      String groupId,
+      ConsumerMembership member,
+      int epoch,
+      List<PartitionId> owned,
+      int sessionTimeoutMs)
+      implements GroupRequest {
+    public static final int JOIN = 0;
+    public static final int LEAVE = -1;
+
+    /** A static member stops, and expects to be back within its session. */
+    public static final int LEAVE_STATIC = -2;
+
+    public ConsumerHeartbeat {
+      Objects.requireNonNull(member, "member");
+    }
+  }
+
+  /**
+   * Sets the topics that match a consumer's regular expression. The port finds them, because they
+   * depend on the consumer's ACLs.
+   *
+   * @param matchedAt the offset of the metadata in which it has found them
+   */
+  record PatternMatched(
+      String groupId, String memberId, String pattern, List<String> topics, long matchedAt)
+      implements GroupRequest {
+    public PatternMatched {
+      Objects.requireNonNull(memberId, "memberId");
+      topics = List.copyOf(topics);
     }
   }
 

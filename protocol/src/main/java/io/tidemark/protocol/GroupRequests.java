@@ -1,13 +1,15 @@
 package io.tidemark.protocol;
 
+import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.Heartbeat;
 
 /** Finds the partition for a group's requests, and validates requests. */
 public final class GroupRequests {
-  private static final int MAX_ID_LENGTH = 249;
-  private static final int MAX_MEMBER_ID_LENGTH = 128;
+  /** The longest string in Kafka's protocol. */
+  private static final int MAX_ID_BYTES = Short.MAX_VALUE;
+
   private static final int MAX_TOPICS = 1_000;
   static final int MAX_PARTITIONS = 10_000;
 
@@ -18,6 +20,9 @@ public final class GroupRequests {
   public static final int MIN_SESSION_TIMEOUT_MS = 1_000;
 
   public static final int MAX_SESSION_TIMEOUT_MS = 300_000;
+
+  /** As Kafka's {@code group.max.session.timeout.ms}. */
+  public static final int MAX_CLASSIC_SESSION_TIMEOUT_MS = 1_800_000;
 
   private GroupRequests() {}
 
@@ -39,21 +44,26 @@ public final class GroupRequests {
       return refuseId(signed.request());
     }
     String id = request.groupId();
-    boolean mayBeEmpty =
-        request instanceof GroupRequest.ListGroups || request instanceof GroupRequest.WriteMarker;
-    return id != null && id.length() <= MAX_ID_LENGTH && (mayBeEmpty || !id.isEmpty())
+    return id != null && TextSize.of(id) <= MAX_ID_BYTES && !(id.isEmpty() && needsId(request))
         ? null
         : request.refused(
             ErrorCode.INVALID_GROUP_ID,
-            "invalid group id '%.300s'; allowed: 1 to %d characters".formatted(id, MAX_ID_LENGTH));
+            "invalid group id '%.300s'; allowed: 1 to %d bytes".formatted(id, MAX_ID_BYTES));
+  }
+
+  /** Old clients of Kafka's keep offsets in the group with the empty ID, which has no members. */
+  private static boolean needsId(GroupRequest request) {
+    return request instanceof CommitOffsets commit
+        ? !commit.fromKafka()
+        : request.access().operation() == Operation.READ;
   }
 
   /** Describes why the request is invalid; null for a valid one. */
   public static String faultOf(Heartbeat heartbeat) {
     String id = heartbeat.memberId();
-    if (id == null || id.isEmpty() || id.length() > MAX_MEMBER_ID_LENGTH) {
+    if (id == null || id.isEmpty() || id.length() > MemberIds.MAX_LENGTH) {
       return "invalid member id '%s'; allowed: 1 to %d characters"
-          .formatted(id, MAX_MEMBER_ID_LENGTH);
+          .formatted(id, MemberIds.MAX_LENGTH);
     }
     if (heartbeat.topics() == null
         || heartbeat.topics().isEmpty()
@@ -69,9 +79,14 @@ public final class GroupRequests {
 
   /** Describes why the session timeout is invalid; null for a valid one. */
   public static String faultOfSession(int timeout) {
-    if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > MAX_SESSION_TIMEOUT_MS) {
+    return faultOfSession(timeout, MAX_SESSION_TIMEOUT_MS);
+  }
+
+  /** The same with another maximum. */
+  public static String faultOfSession(int timeout, int maxMs) {
+    if (timeout < MIN_SESSION_TIMEOUT_MS || timeout > maxMs) {
       return "invalid session timeout of %d ms; allowed: %d to %d"
-          .formatted(timeout, MIN_SESSION_TIMEOUT_MS, MAX_SESSION_TIMEOUT_MS);
+          .formatted(timeout, MIN_SESSION_TIMEOUT_MS, maxMs);
     }
     return null;
   }
@@ -86,7 +101,7 @@ public final class GroupRequests {
     }
     for (CommittedOffset offset : commit.offsets()) {
       if (offset.partition() == null
-          || offset.offset() < 0
+          || (offset.offset() < 0 && !commit.fromKafka())
           || offset.metadata().length() > MAX_METADATA_LENGTH) {
         return "a commit of %s; allowed: offsets from 0, and up to %d characters beside each"
             .formatted(offset, MAX_METADATA_LENGTH);

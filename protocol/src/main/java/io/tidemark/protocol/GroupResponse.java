@@ -18,6 +18,7 @@ import java.util.Map;
   @JsonSubTypes.Type(value = GroupResponse.ProducersDescribed.class, name = "producers-described"),
   @JsonSubTypes.Type(value = GroupResponse.Joined.class, name = "joined"),
   @JsonSubTypes.Type(value = GroupResponse.Synced.class, name = "synced"),
+  @JsonSubTypes.Type(value = GroupResponse.ConsumerAssigned.class, name = "consumer-assigned"),
   @JsonSubTypes.Type(value = GroupResponse.GroupDescribed.class, name = "group-described"),
   @JsonSubTypes.Type(value = GroupResponse.OffsetsFetched.class, name = "offsets-fetched")
 })
@@ -76,24 +77,36 @@ public sealed interface GroupResponse extends Response {
           groups.stream()
               .map(
                   it ->
-                      new ListedGroup(it.id(), List.of(), List.of(), it.state(), it.protocolType()))
+                      new ListedGroup(
+                          it.id(),
+                          List.of(),
+                          List.of(),
+                          it.state(),
+                          it.protocolType(),
+                          it.consumerEpoch()))
               .toList(),
           more);
     }
   }
 
-  /** A group with its members and its committed offsets, without their metadata. */
+  /**
+   * A group with its members and its committed offsets, without their metadata.
+   *
+   * @param consumerEpoch see {@link GroupDescribed}
+   */
   record ListedGroup(
       String id,
       List<ListedMember> members,
       List<CommittedOffset> offsets,
       GroupState state,
-      String protocolType) {}
+      String protocolType,
+      int consumerEpoch) {}
 
   /** A member with the partitions that it reads. */
   record ListedMember(String id, List<PartitionId> partitions) {}
 
   /**
+   * @param leaderId {@link #NO_LEADER} when the coordinator assigns
    * @param members the metadata of each member, by ID; only the leader gets them
    * @param skipAssignment whether the last assignment stays valid (KIP-814)
    */
@@ -104,14 +117,33 @@ public sealed interface GroupResponse extends Response {
       String leaderId,
       Map<String, ByteBuffer> members,
       boolean skipAssignment)
-      implements GroupResponse {}
+      implements GroupResponse {
+    public static final String NO_LEADER = "tidemark";
+  }
 
   record Synced(ErrorCode error, ByteBuffer assignment) implements GroupResponse {}
 
   /**
-   * A group has members of only one of the two kinds.
+   * Answer to the heartbeat of a consumer of KIP-848.
    *
+   * @param partitions its assignment in this epoch; null when it already has it
+   * @param settled whether no partition moves from or to it
+   * @param pattern its regular expression; empty for none
+   * @param matchedAt as in the last {@code PatternMatched} for this expression; −1 for none
+   */
+  record ConsumerAssigned(
+      ErrorCode error,
+      int epoch,
+      List<PartitionId> partitions,
+      boolean settled,
+      String pattern,
+      long matchedAt)
+      implements GroupResponse {}
+
+  /**
    * @param protocol the assignor's name; empty without members
+   * @param members all members; the next two lists have more about Kafka's
+   * @param consumerEpoch the highest member epoch; 0 unless it is a group of KIP-848
    */
   record GroupDescribed(
       ErrorCode error,
@@ -119,6 +151,15 @@ public sealed interface GroupResponse extends Response {
       String protocolType,
       String protocol,
       List<ListedMember> members,
-      List<ClassicMembership.Assigned> classicMembers)
+      List<ClassicMembership.Assigned> classicMembers,
+      List<DescribedConsumer> consumers,
+      int consumerEpoch)
       implements GroupResponse {}
+
+  /**
+   * A consumer of KIP-848.
+   *
+   * @param target its partitions after all moves
+   */
+  record DescribedConsumer(ConsumerMembership member, int epoch, List<PartitionId> target) {}
 }

@@ -3,40 +3,44 @@ package io.tidemark.protocol;
 import java.util.UUID;
 
 /**
- * IDs for Kafka's clients in groups. An ID shows the kind of its member, so that any broker can
- * pass its requests on, also after a restart.
+ * IDs for members of Kafka's classic protocol. The ID of a static member (KIP-345) ends with its
+ * instance ID, so each of its requests shows which member it has replaced, or has replaced it.
  */
 public final class MemberIds {
-  private static final String STATIC = "static-";
-  private static final String OPAQUE = "opaque-";
+  /** The longest ID without an instance ID. It also limits the IDs of native members. */
+  static final int MAX_LENGTH = 128;
+
   private static final char INSTANCE = '#';
+  private static final int MAX_PREFIX_LENGTH = 64;
 
   private MemberIds() {}
 
-  /** A static member (KIP-345), whichever process it currently is. */
-  public static String ofInstance(String instanceId) {
-    return STATIC + instanceId;
-  }
-
   /**
-   * A member of a group with opaque assignments.
+   * A new ID. As in Kafka, it begins with the client's ID, by which assignors sort the members.
    *
-   * @param instanceId null unless it is static
+   * @param instanceId null unless the member is static
    */
-  public static String opaque(UUID unique, String instanceId) {
-    return OPAQUE + unique + (instanceId == null ? "" : INSTANCE + instanceId);
+  public static String classic(String clientId, UUID unique, String instanceId) {
+    String prefix = clientId.substring(0, Math.min(clientId.length(), MAX_PREFIX_LENGTH));
+    return prefix.replaceAll("[^\\w.-]", "_")
+        + "-"
+        + unique
+        + (instanceId == null ? "" : ofInstance(instanceId));
   }
 
-  public static boolean isOpaque(String memberId) {
-    return memberId.startsWith(OPAQUE);
+  /** Names a static member, whichever process it currently is. */
+  public static String ofInstance(String instanceId) {
+    return INSTANCE + instanceId;
   }
 
   /** Null for a member that is not static. */
   public static String instanceOf(String memberId) {
-    if (memberId.startsWith(STATIC)) {
-      return memberId.substring(STATIC.length());
-    }
-    int at = isOpaque(memberId) ? memberId.indexOf(INSTANCE) : -1;
+    int at = memberId.indexOf(INSTANCE);
     return at < 0 ? null : memberId.substring(at + 1);
+  }
+
+  /** The part of an ID that stays the same when a static member restarts. */
+  public static String lasting(String memberId) {
+    return memberId.substring(Math.max(0, memberId.indexOf(INSTANCE)));
   }
 }

@@ -114,10 +114,9 @@ public final class RequestGate {
     }
     // As in Kafka, a client needs access to the group and to its topics.
     Access decisive =
-        Stream.concat(Stream.of(access), topicsOf(request))
-            .filter(it -> !allows(caller, it))
-            .findFirst()
-            .orElse(access);
+        allows(caller, access)
+            ? topicsOf(request).filter(it -> !allows(caller, it)).findFirst().orElse(access)
+            : access;
     pass(caller, decisive, request, response -> answer.accept(visibleTo(caller, response)), next);
   }
 
@@ -131,10 +130,26 @@ public final class RequestGate {
     } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
       return deletion.partitions().stream()
           .map(it -> Access.topic(Operation.READ, topics.apply(it)));
-    } else if (request instanceof GroupRequest.Heartbeat beat && beat.topics() != null) {
-      return beat.topics().stream().map(topic -> Access.topic(Operation.DESCRIBE, topic));
     }
-    return Stream.empty();
+    List<String> subscribed = subscriptionOf(request);
+    return subscribed == null
+        ? Stream.empty()
+        : subscribed.stream().map(topic -> Access.topic(Operation.DESCRIBE, topic));
+  }
+
+  /** Null for a request that subscribes to nothing. */
+  private static List<String> subscriptionOf(GroupRequest request) {
+    if (request instanceof GroupRequest.Heartbeat beat) {
+      return beat.topics();
+    } else if (request instanceof GroupRequest.ConsumerHeartbeat beat) {
+      return beat.member().topics();
+    } else if (request instanceof GroupRequest.PatternMatched matched) {
+      return matched.topics();
+    } else if (request instanceof GroupRequest.JoinGroup join
+        && join.member().acceptsAnyAssignor(join.protocolType())) {
+      return join.member().subscription().orElseThrow().topics();
+    }
+    return null;
   }
 
   private GroupResponse visibleTo(Caller caller, GroupResponse response) {

@@ -23,9 +23,9 @@ final class MendAttempts {
   static final long ANSWER_NANOS = 3_000_000_000L;
 
   /** The pause between attempts doubles from the first value to the last. */
- static final long FIRST_PAUSE_NANOS = 1_000_000_000;
+  static final long FIRST_PAUSE_NANOS = 1_000_000_000;
 
- static final long LAST_PAUSE_NANOS = 60_000_000_000L;
+  static final long LAST_PAUSE_NANOS = 60_000_000_000L;
 
   /** An attempt reads the whole log. So it is followed by a pause of this many times its length. */
   private static final int REST = 10;
@@ -103,9 +103,7 @@ final class MendAttempts {
       askNext(now, out);
     } else {
       phase = Phase.PAUSED;
-      pause =
-          Math.min(
-              Math.max(2 * pause, FIRST_PAUSE_NANOS), LAST_PAUSE_NANOS);
+      pause = Math.min(Math.max(2 * pause, FIRST_PAUSE_NANOS), LAST_PAUSE_NANOS);
       dueAt = now + Math.max(pause, REST * diskNanos);
     }
     return phase == Phase.PAUSED;

@@ -17,8 +17,6 @@ final class GroupRuns {
       "usage: tidemark simulate groups [--seeds A-B] [--mutant NAME] [--json]; mutants: "
           + Arrays.stream(Mutant.values()).map(Options::title).collect(Collectors.joining(", "));
 
-  private static final int STEPS = 2_000;
-
   private GroupRuns() {}
 
   static int run(List<String> args, PrintStream out, PrintStream err) {
@@ -60,7 +58,7 @@ final class GroupRuns {
     long seeds = 0;
     for (long seed = options.first(); violation == null; seed++) {
       try {
-        new GroupSimulation(seed, mutant, coverage).run(STEPS);
+        GroupSimulation.run(seed, mutant, coverage);
       } catch (AssertionError | RuntimeException e) {
         violation = e.toString();
         err.printf("VIOLATION in seed %s: %s%n", Long.toUnsignedString(seed), violation);

@@ -1,15 +1,11 @@
 package io.tidemark.kafka.common;
 
 import io.tidemark.broker.BrokerApi;
-import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
-import io.tidemark.protocol.Access;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.security.Caller;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -48,12 +44,17 @@ public final class GroupCalls {
         TimeUnit.MILLISECONDS);
   }
 
-  public void after(Duration pause, Runnable action) {
-    broker.await(Map.of(), IsolationLevel.READ_UNCOMMITTED, pause, nothing -> action.run());
+  public CompletableFuture<GroupResponse> ask(Caller caller, GroupRequest request) {
+    CompletableFuture<GroupResponse> answer = new CompletableFuture<>();
+    ask(caller, request, answer::complete);
+    return answer;
   }
 
-  /** Ask it before a change of {@code Members} that the coordinator has not agreed to. */
-  public boolean mayRead(Caller caller, String groupId) {
-    return broker.allows(caller, Access.group(Operation.READ, groupId));
+  /** A busy coordinator shows as a loading one, because all of Kafka's clients retry then. */
+  public static short codeOf(GroupResponse response) {
+    return KafkaErrors.codeOf(
+        response.error() == ErrorCode.REQUEST_TIMED_OUT
+            ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+            : response.error());
   }
 }

@@ -4,7 +4,11 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -44,6 +48,16 @@ public final class Topics {
     return name == null || name.isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  }
+
+  /** The sorted numbers of these partitions, by topic ID. */
+  public static Map<UUID, List<Integer>> numbersByTopic(List<PartitionId> partitions) {
+    Map<UUID, List<Integer>> all = new TreeMap<>();
+    partitions.stream()
+        .sorted(Comparator.comparingInt(PartitionId::partition))
+        .forEach(
+            it -> all.computeIfAbsent(it.topicId(), id -> new ArrayList<>()).add(it.partition()));
+    return all;
   }
 
   public static Uuid idOf(Topic topic) {

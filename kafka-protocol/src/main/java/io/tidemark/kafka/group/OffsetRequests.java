@@ -1,28 +1,24 @@
 package io.tidemark.kafka.group;
 
 import io.tidemark.broker.BrokerApi;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.kafka.common.Countdown;
 import io.tidemark.kafka.common.GroupCalls;
-import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupRequest.FetchOffsets;
-import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
-import io.tidemark.protocol.MemberIds;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -49,15 +45,10 @@ public final class OffsetRequests {
 
   private final BrokerApi broker;
   private final GroupCalls groups;
-  private final Members members;
 
-  /** One sequence for all members, because it must not restart when a member joins again. */
-  private final AtomicLong sequence = new AtomicLong();
-
-  public OffsetRequests(BrokerApi broker, Members members) {
+  public OffsetRequests(BrokerApi broker) {
     this.broker = broker;
     this.groups = new GroupCalls(broker);
-    this.members = members;
   }
 
   public void commit(
@@ -89,58 +80,18 @@ public final class OffsetRequests {
         }
       }
     }
-    Consumer<Errors> reply =
-        error -> {
-          known.forEach(partition -> partition.setErrorCode(error.code()));
-          answer.accept(new OffsetCommitResponse(response));
-        };
     if (offsets.isEmpty()) {
-      reply.accept(Errors.NONE);
-    } else if (data.memberId().isEmpty() || MemberIds.isOpaque(data.memberId())) {
-      // It chooses its partitions itself, or its group does.
-      groups.ask(
-          caller,
-          new CommitOffsets(
-              data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), 0, 0, offsets),
-          done -> reply.accept(Errors.forCode(KafkaErrors.codeOf(done.error()))));
-    } else {
-      GroupMember member =
-          members.find(
-              data.groupId(),
-              data.groupInstanceId(),
-              data.memberId(),
-              data.generationIdOrMemberEpoch());
-      if (member == null) {
-        reply.accept(members.refusal(data.groupId(), data.groupInstanceId(), data.memberId()));
-      } else {
-        commit(member, offsets, caller, reply);
-      }
+      answer.accept(new OffsetCommitResponse(response));
+      return;
     }
-  }
-
-  /** When the group has gone on to another generation meanwhile, the member learns that first. */
-  private void commit(
-      GroupMember member, List<CommittedOffset> offsets, Caller caller, Consumer<Errors> reply) {
+    // Exactly one request, so that the commits of a connection keep their order.
     groups.ask(
         caller,
-        member.commit(offsets, sequence.incrementAndGet()),
-        first -> {
-          if (first.error() != ErrorCode.ILLEGAL_GENERATION) {
-            reply.accept(Errors.forCode(KafkaErrors.codeOf(first.error())));
-            return;
-          }
-          groups.ask(
-              caller,
-              member.heartbeat(),
-              groupResponse -> {
-                if (groupResponse instanceof Assigned assigned) {
-                  member.applyAssignment(assigned);
-                }
-                groups.ask(
-                    caller,
-                    member.commit(offsets, sequence.incrementAndGet()),
-                    second -> reply.accept(Errors.forCode(KafkaErrors.codeOf(second.error()))));
-              });
+        CommitOffsets.ofKafka(
+            data.groupId(), data.memberId(), data.generationIdOrMemberEpoch(), offsets),
+        done -> {
+          known.forEach(partition -> partition.setErrorCode(GroupCalls.codeOf(done)));
+          answer.accept(new OffsetCommitResponse(response));
         });
   }
 
@@ -162,10 +113,10 @@ public final class OffsetRequests {
             if (offsets instanceof OffsetsFetched fetched) {
               put(group, fetched.offsets(), response);
               if (request.requireStable()) {
-                hide(Set.copyOf(fetched.unstable()), response);
+                hide(new HashSet<>(fetched.unstable()), response);
               }
             } else {
-              response.setErrorCode(KafkaErrors.codeOf(offsets.error()));
+              response.setErrorCode(GroupCalls.codeOf(offsets));
             }
             answers.answered();
           });

@@ -31,12 +31,10 @@ public final class TxnOffsetCommits {
 
   private final BrokerApi broker;
   private final GroupCalls groups;
-  private final Members members;
 
-  public TxnOffsetCommits(BrokerApi broker, Members members) {
+  public TxnOffsetCommits(BrokerApi broker) {
     this.broker = broker;
     this.groups = new GroupCalls(broker);
-    this.members = members;
   }
 
   public void answer(
@@ -88,21 +86,7 @@ public final class TxnOffsetCommits {
       reply.accept(Errors.NONE.code());
       return;
     }
-    if (!groups.mayRead(caller, data.groupId())) {
-      reply.accept(Errors.GROUP_AUTHORIZATION_FAILED.code());
-      return;
-    }
-    if (isReplaced(data)) {
-      reply.accept(Errors.FENCED_INSTANCE_ID.code());
-      return;
-    }
-    GroupMember member =
-        members.find(data.groupId(), data.groupInstanceId(), data.memberId(), generation);
-    // The coordinator decides about members that are unknown here. It may have moved, too.
-    CommitOffsets commit =
-        member == null
-            ? new CommitOffsets(data.groupId(), data.memberId(), generation, 0, 0, offsets)
-            : member.commit(offsets, 0);
+    var commit = CommitOffsets.ofKafka(data.groupId(), data.memberId(), generation, offsets);
     var producer =
         new TransactionalProducer(
             data.transactionalId(),
@@ -112,18 +96,6 @@ public final class TxnOffsetCommits {
     groups.ask(
         caller,
         new CommitInTransaction(commit, producer),
-
-        // A successor may have read the offsets before these were pending.
-        done ->
-            reply.accept(
-                isReplaced(data)
-                    ? Errors.FENCED_INSTANCE_ID.code()
-                    : TransactionCalls.codeOf(done.error(), false)));
-  }
-
-  private boolean isReplaced(TxnOffsetCommitRequestData data) {
-    return !data.memberId().isEmpty()
-        && members.refusal(data.groupId(), data.groupInstanceId(), data.memberId())
-            == Errors.FENCED_INSTANCE_ID;
+        done -> reply.accept(TransactionCalls.codeOf(done.error(), false)));
   }
 }

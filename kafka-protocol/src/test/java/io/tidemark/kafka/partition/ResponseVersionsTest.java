@@ -8,7 +8,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.kafka.common.NewTopics;
-import io.tidemark.kafka.group.Members;
 import io.tidemark.kafka.group.OffsetRequests;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Access;
@@ -238,7 +237,7 @@ class ResponseVersionsTest {
           List.of(new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId("group")));
     }
 
-    new OffsetRequests(broker, new Members())
+    new OffsetRequests(broker)
         .fetch(OffsetFetchRequest.parse(readable(data, version), version), CALLER, answer::set);
 
     assertCanBeWritten(ApiKeys.OFFSET_FETCH, version);

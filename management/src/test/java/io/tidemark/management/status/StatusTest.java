@@ -165,7 +165,8 @@ class StatusTest {
             List.of(new ListedMember("a", List.of(ORDERS))),
             offset < 0 ? List.of() : List.of(new CommittedOffset(ORDERS, offset, 0)),
             GroupState.STABLE,
-            "consumer"));
+            "consumer",
+            0));
     return progress.update(view(), nowMs).get(0);
   }
 

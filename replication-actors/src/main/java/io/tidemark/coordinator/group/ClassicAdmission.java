@@ -20,6 +20,12 @@ final class ClassicAdmission {
   /** Null when the member fits to the others. */
   static Failed refuse(JoinGroup request, Group group, GroupSettings settings) {
     ClassicMembership joining = request.member();
+    String session =
+        GroupRequests.faultOfSession(
+            joining.sessionTimeoutMs(), GroupRequests.MAX_CLASSIC_SESSION_TIMEOUT_MS);
+    if (session != null) {
+      return new Failed(ErrorCode.INVALID_SESSION_TIMEOUT, session);
+    }
     String fault = faultOf(request);
     if (fault != null) {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
@@ -27,20 +33,24 @@ final class ClassicAdmission {
     List<ClassicMembership> all =
         new ArrayList<>(group.classic == null ? List.of() : group.classic.othersThan(joining.id()));
     all.add(joining);
-    boolean isSameType =
-        !group.hasMembers()
-            || (group.classic != null
-                && group.classic.protocolType().equals(request.protocolType()));
-    if (!isSameType || ClassicProtocols.preferredProtocol(joining, all).isEmpty()) {
+    List<Group.Member> others =
+        group.members.values().stream().filter(it -> !it.isProxy()).toList();
+    boolean fits =
+        (!group.hasClassicMembers() || group.classic.protocolType().equals(request.protocolType()))
+            && (others.isEmpty() || joining.acceptsAnyAssignor(request.protocolType()));
+    if (!fits || ClassicProtocols.common(all).isEmpty()) {
       return inconsistent(group);
     }
-    if (all.size() > settings.maxMembers()) {
+    if (all.size() + others.size() > settings.maxMembers()) {
       return new Failed(
           ErrorCode.GROUP_MAX_SIZE_REACHED,
           "group '%s' already has %d members".formatted(group.id, settings.maxMembers()));
     }
     return refuseSize(
-        "members", all.stream().mapToLong(ClassicMembership::estimatedBytes).sum(), settings);
+        "members",
+        all.stream().mapToLong(ClassicMembership::estimatedBytes).sum()
+            + others.stream().mapToLong(Group.Member::estimatedBytes).sum(),
+        settings);
   }
 
   private static String faultOf(JoinGroup request) {
@@ -51,7 +61,7 @@ final class ClassicAdmission {
       return "a member can have %d protocols, with names of %d characters"
           .formatted(MAX_PROTOCOLS, MAX_NAME_LENGTH);
     }
-    return GroupRequests.faultOfSession(request.member().sessionTimeoutMs());
+    return null;
   }
 
   /** Null when the assignments fit into the group's record. */

@@ -2,8 +2,9 @@ package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
-import io.tidemark.coordinator.group.GroupRecord.ClassicGroupChanged;
+import io.tidemark.coordinator.group.GroupRecord.ClassicState;
 import io.tidemark.protocol.ClassicMembership;
+import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
 import io.tidemark.protocol.GroupRequest.SyncGroup;
 import io.tidemark.protocol.GroupResponse;
@@ -14,17 +15,20 @@ import io.tidemark.protocol.GroupResponse.Synced;
 import io.tidemark.protocol.MemberIds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The members of a group whose leader assigns the work, as in Kafka Connect and Kafka Streams. The
- * coordinator only passes bytes between them.
+ * The members of a group that use Kafka's classic protocol: consumers, Kafka Connect and Kafka
+ * Streams. Their leader assigns the work, and the coordinator passes bytes between them. Only while
+ * the group also has other members, the coordinator assigns in the leader's place.
  *
  * <p>States: empty → preparing (all join) → completing (the leader assigns) → stable. A change of
- * the members leads back to preparing, or to empty.
+ * the members leads back to preparing, or to empty. When the coordinator assigns, stable follows
+ * preparing.
  *
  * <p>Invariant: a generation is in the log before a member learns of it, and has one assignment.
  */
@@ -32,31 +36,54 @@ final class ClassicGroup {
   private static final Failed UNKNOWN =
       new Failed(
           ErrorCode.UNKNOWN_MEMBER_ID, "the group has removed this member; join as a new one");
-  private static final Failed FENCED =
+  static final Failed FENCED =
       new Failed(
           ErrorCode.FENCED_INSTANCE_ID, "another process has joined with this group.instance.id");
 
+  /** The rest of the group. */
+  interface Context {
+    /** Writes the group's record; later answers wait for it. */
+    void changed();
+
+    boolean coordinatorAssigns();
+
+    /** The coordinator's assignments by member ID, after all members have joined. */
+    Map<String, ByteBuffer> assign();
+
+    /** Whether the coordinator's assignments differ from those of this generation. */
+    boolean needsRebalance();
+  }
+
   private final String groupId;
-  private final Generation current;
-  private final Runnable changed;
+  private final Context context;
 
   /** The first one is the leader. */
   private final List<ClassicMember> members = new ArrayList<>();
 
   private GroupState state = GroupState.EMPTY;
+  private int generation;
+  private boolean byCoordinator;
   private String protocolType = "";
   private String protocol = "";
 
   /** Members that have not joined or synced by then are removed. */
   private long rebalanceDeadline;
 
-  /**
-   * @param changed writes the group's record; later answers wait for it
-   */
-  ClassicGroup(String groupId, Generation current, Runnable changed) {
+  ClassicGroup(String groupId, Context context) {
     this.groupId = groupId;
-    this.current = current;
-    this.changed = changed;
+    this.context = context;
+  }
+
+  int size() {
+    return members.size();
+  }
+
+  int membershipBytes() {
+    return members.stream().mapToInt(it -> it.membership.estimatedBytes()).sum();
+  }
+
+  boolean acceptsAnyAssignor() {
+    return members.stream().allMatch(it -> it.membership.acceptsAnyAssignor(protocolType));
   }
 
   GroupState state() {
@@ -85,13 +112,9 @@ final class ClassicGroup {
 
   /** The member with this ID, or with its instance ID; null for none. */
   private ClassicMember find(String memberId) {
-    String instance = MemberIds.instanceOf(memberId);
+    String lasting = MemberIds.lasting(memberId);
     return members.stream()
-        .filter(
-            it ->
-                instance == null
-                    ? it.id().equals(memberId)
-                    : instance.equals(MemberIds.instanceOf(it.id())))
+        .filter(it -> MemberIds.lasting(it.id()).equals(lasting))
         .findFirst()
         .orElse(null);
   }
@@ -105,23 +128,23 @@ final class ClassicGroup {
   }
 
   /** Null for a member of the current generation. */
-  Failed refuseOutdated(String memberId, int generation) {
+  Failed refuseOutdated(String memberId, int claimed) {
     Failed stranger = rejectUnknownMember(memberId);
     if (stranger != null) {
       return stranger;
     }
-    if (generation != current.number()) {
+    if (claimed != generation) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
           "group '%s' has generation %d, not %d; join again"
-              .formatted(groupId, current.number(), generation));
+              .formatted(groupId, generation, claimed));
     }
     return null;
   }
 
   /** Renews a member's session. Returns null unless it must join again. */
-  Failed heartbeat(String memberId, int generation, long now) {
-    Failed refusal = refuseOutdated(memberId, generation);
+  Failed heartbeat(String memberId, int claimed, long now) {
+    Failed refusal = refuseOutdated(memberId, claimed);
     if (refusal != null) {
       return refusal;
     }
@@ -143,7 +166,7 @@ final class ClassicGroup {
       members.add(member);
     } else if (request.isNew()) {
       member.answer(FENCED, now);
-      changed.run();
+      context.changed();
     }
     member.membership = joining;
     protocolType = request.protocolType();
@@ -160,11 +183,37 @@ final class ClassicGroup {
   /** True for a restarted static member, and for a member that has only missed its last answer. */
   private boolean keepsGeneration(ClassicMember member, JoinGroup request) {
     if (request.isNew()) {
-      return state == GroupState.STABLE && request.member().metadata(protocol).isPresent();
+      return state == GroupState.STABLE
+          && request.member().metadata(protocol).isPresent()
+          && topicsOf(request.member()).equals(topicsOf(member.membership))
+          && !isRevoking(member);
     }
-    boolean isAssigned = state == GroupState.STABLE && member != members.get(0);
+    boolean isAssigned = state == GroupState.STABLE && !leads(member);
     return (isAssigned || state == GroupState.COMPLETING_REBALANCE)
         && member.membership.protocols().equals(request.member().protocols());
+  }
+
+  private List<String> topicsOf(ClassicMembership member) {
+    return member.acceptsAnyAssignor(protocolType)
+        ? member.subscription().orElseThrow().topics()
+        : List.of();
+  }
+
+  /** A cooperative consumer starts the next rebalance after it has revoked partitions (KIP-429). */
+  private boolean isRevoking(ClassicMember member) {
+    if (!member.membership.acceptsAnyAssignor(protocolType)) {
+      return false;
+    }
+    Map<String, List<Integer>> assigned = ConsumerProtocol.assignment(member.assignment);
+    return member.membership.subscription().orElseThrow().owned().entrySet().stream()
+        .anyMatch(
+            it ->
+                !new HashSet<>(assigned.getOrDefault(it.getKey(), List.of()))
+                    .containsAll(it.getValue()));
+  }
+
+  private boolean leads(ClassicMember member) {
+    return !byCoordinator && member == members.get(0);
   }
 
   private void prepareRebalance(long now) {
@@ -179,35 +228,50 @@ final class ClassicGroup {
     int maxRebalanceTimeoutMs =
         members.stream().mapToInt(it -> it.membership.rebalanceTimeoutMs()).max().orElse(0);
     rebalanceDeadline = now + maxRebalanceTimeoutMs * ClassicMember.NANOS_PER_MS;
-    changed.run();
+    context.changed();
   }
 
   private void completeJoins(long now) {
     if (!members.stream().allMatch(ClassicMember::isWaiting)) {
       return;
     }
-    current.advance();
+    generation++;
     protocol = ClassicProtocols.vote(members.stream().map(it -> it.membership).toList());
-    enter(members.isEmpty() ? GroupState.EMPTY : GroupState.COMPLETING_REBALANCE, now);
+    members.forEach(it -> it.hasSynced = false);
+    byCoordinator = context.coordinatorAssigns();
+    if (byCoordinator) {
+      assign(context.assign());
+    }
+    GroupState next = byCoordinator ? GroupState.STABLE : GroupState.COMPLETING_REBALANCE;
+    enter(members.isEmpty() ? GroupState.EMPTY : next, now);
     members.forEach(it -> it.answer(joined(it), now));
   }
 
+  private void assign(Map<String, ByteBuffer> assignments) {
+    members.forEach(
+        it -> it.assignment = assignments.getOrDefault(it.id(), ClassicMember.NO_ASSIGNMENT));
+  }
+
   private Joined joined(ClassicMember member) {
-    boolean leads = member == members.get(0);
+    boolean leads = leads(member);
     Map<String, ByteBuffer> all = new LinkedHashMap<>();
     if (leads) {
       members.forEach(it -> all.put(it.id(), it.membership.metadata(protocol).orElseThrow()));
     }
     return new Joined(
         ErrorCode.NONE,
-        current.number(),
+        generation,
         protocol,
-        members.get(0).id(),
+        byCoordinator ? Joined.NO_LEADER : members.get(0).id(),
         all,
         leads && state == GroupState.STABLE);
   }
 
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
+    if (state == GroupState.COMPLETING_REBALANCE && context.coordinatorAssigns()) {
+      // The leader's assignment does not know the member that has just come.
+      prepareRebalance(now);
+    }
     Failed refusal = heartbeat(request.memberId(), request.generation(), now);
     if (refusal != null) {
       answer.accept(refusal);
@@ -215,11 +279,9 @@ final class ClassicGroup {
     }
     ClassicMember member = find(request.memberId());
     member.await(answer, now);
-    if (state == GroupState.COMPLETING_REBALANCE && member == members.get(0)) {
-      members.forEach(
-          it ->
-              it.assignment =
-                  request.assignments().getOrDefault(it.id(), ClassicMember.NO_ASSIGNMENT));
+    member.hasSynced = true;
+    if (state == GroupState.COMPLETING_REBALANCE && leads(member)) {
+      assign(request.assignments());
       enter(GroupState.STABLE, now);
     }
     if (state == GroupState.STABLE) {
@@ -230,7 +292,8 @@ final class ClassicGroup {
   /** An operator may name a static member by its instance alone. */
   GroupResponse leave(String memberId, long now) {
     Failed stranger = rejectUnknownMember(memberId);
-    if (stranger == UNKNOWN || (stranger == FENCED && MemberIds.isOpaque(memberId))) {
+    if (stranger == UNKNOWN
+        || (stranger == FENCED && !MemberIds.lasting(memberId).equals(memberId))) {
       return stranger;
     }
     remove(List.of(find(memberId)), now);
@@ -238,35 +301,44 @@ final class ClassicGroup {
   }
 
   void timePassed(long now) {
-    boolean isOverdue = state != GroupState.STABLE && rebalanceDeadline <= now;
+    boolean isOverdue = rebalanceDeadline <= now;
     List<ClassicMember> gone =
-        members.stream().filter(it -> isOverdue ? !it.isWaiting() : it.isSilent(now)).toList();
+        members.stream().filter(it -> it.isSilent(now) || (isOverdue && isAwaited(it))).toList();
     if (!gone.isEmpty()) {
       remove(gone, now);
+    } else if (isAssignmentOutdated()) {
+      prepareRebalance(now);
     }
+  }
+
+  private boolean isAwaited(ClassicMember member) {
+    return state == GroupState.PREPARING_REBALANCE ? !member.isWaiting() : !member.hasSynced;
+  }
+
+  /** Not before all have their assignments, or a member would never learn what to revoke. */
+  private boolean isAssignmentOutdated() {
+    return state == GroupState.STABLE
+        && members.stream().allMatch(it -> it.hasSynced)
+        && (context.coordinatorAssigns() ? context.needsRebalance() : byCoordinator);
   }
 
   private void remove(List<ClassicMember> gone, long now) {
     members.removeAll(gone);
-    changed.run();
+    context.changed();
     gone.forEach(it -> it.answer(UNKNOWN, now));
     prepareRebalance(now);
     completeJoins(now);
   }
 
-  ClassicGroupChanged record(int epoch) {
-    return new ClassicGroupChanged(
-        epoch,
-        groupId,
-        current.number(),
-        protocolType,
-        protocol,
-        state == GroupState.STABLE,
-        members());
+  ClassicState record() {
+    return new ClassicState(
+        generation, protocolType, protocol, state == GroupState.STABLE, byCoordinator, members());
   }
 
   /** Restores a new object from the log. */
-  void restore(ClassicGroupChanged record) {
+  void restore(ClassicState record) {
+    generation = record.generation();
+    byCoordinator = record.byCoordinator();
     protocolType = record.protocolType();
     protocol = record.protocol();
     record.members().forEach(it -> members.add(new ClassicMember(it.member(), it.assignment())));

@@ -1,58 +1,127 @@
 package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.coordinator.group.GroupRecord.ClassicGroupChanged;
 import io.tidemark.coordinator.group.GroupRecord.GroupChanged;
 import io.tidemark.protocol.GroupRequest.ClassicHeartbeat;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
+import io.tidemark.protocol.GroupRequest.RemoveMember;
+import io.tidemark.protocol.GroupRequest.ReserveMemberId;
 import io.tidemark.protocol.GroupRequest.SyncGroup;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Done;
 import io.tidemark.protocol.GroupResponse.Failed;
+import io.tidemark.protocol.MemberIds;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Passes the requests of Kafka's classic protocol to their {@link ClassicGroup}. */
 final class ClassicGroups {
+  private static final int MAX_RESERVED_IDS = 10_000;
+
   private final Groups groups;
   private final GroupSettings settings;
+
+  /**
+   * IDs with which no member has joined yet, the oldest first (KIP-394). They are not in the log: a
+   * client whose ID is lost asks for another one.
+   */
+  private final Set<String> reserved = new LinkedHashSet<>();
+
+  private final class Context implements ClassicGroup.Context {
+    private final Group group;
+
+    Context(Group group) {
+      this.group = group;
+    }
+
+    @Override
+    public void changed() {
+      groups.changed(group);
+    }
+
+    @Override
+    public boolean coordinatorAssigns() {
+      return group.coordinatorAssigns();
+    }
+
+    @Override
+    public Map<String, ByteBuffer> assign() {
+      MixedGroup mixed = groups.mixed(group);
+      if (mixed.updateProxies()) {
+        groups.newGeneration(group);
+      }
+      mixed.release();
+      groups.settle(group);
+      return mixed.assign();
+    }
+
+    @Override
+    public boolean needsRebalance() {
+      return groups.mixed(group).needsRebalance();
+    }
+  }
 
   ClassicGroups(Groups groups, GroupSettings settings) {
     this.groups = groups;
     this.settings = settings;
   }
 
-  void load(ClassicGroupChanged record) {
-    groups.load(new GroupChanged(record.epoch(), record.groupId(), record.generation(), List.of()));
+  /** Adds the classic members to a group that was just restored from this record. */
+  void load(GroupChanged record) {
     Group group = groups.find(record.groupId());
-    group.classic = of(group);
-    group.classic.restore(record);
+    for (GroupRecord.ClassicState stored : record.classic()) {
+      group.classic = of(group);
+      group.classic.restore(stored);
+      groups.mixed(group).restoreTopics();
+    }
     if (group.hasMembers()) {
       group.idleSinceMs = -1;
     }
   }
 
   private ClassicGroup of(Group group) {
-    return group.classic != null
-        ? group.classic
-        : new ClassicGroup(group.id, group.generation, () -> groups.changed(group));
+    return group.classic != null ? group.classic : new ClassicGroup(group.id, new Context(group));
+  }
+
+  GroupResponse reserve(ReserveMemberId request) {
+    reserved.add(request.memberId());
+    if (reserved.size() > MAX_RESERVED_IDS) {
+      reserved.remove(reserved.iterator().next());
+    }
+    return new Done(ErrorCode.NONE);
   }
 
   void join(JoinGroup request, Consumer<GroupResponse> answer, long now) {
     Group group = groups.find(request.groupId());
-    Failed refusal = ClassicAdmission.refuse(request, group, settings);
-    if (refusal == null && request.isNew()) {
+    String id = request.member().id();
+    boolean isNew = reserved.remove(id) || request.isNew();
+    Group.Member ofInstance = group.consumerOf(MemberIds.instanceOf(id));
+    Failed refusal =
+        ofInstance != null && !(isNew && ofInstance.consumer.isAway())
+            ? ClassicGroup.FENCED
+            : ClassicAdmission.refuse(request, group, settings);
+    if (refusal == null && isNew) {
       refusal = groups.keep(group);
     }
     if (refusal != null) {
       answer.accept(refusal);
       return;
     }
-    if (request.isNew()) {
+    if (ofInstance != null) {
+      // The instance has restarted with the other protocol.
+      groups.remove(group, List.of(ofInstance));
+    }
+    if (isNew) {
       group.classic = of(group);
       group.idleSinceMs = -1;
     }
-    of(group).join(request, answer, now);
+    of(group)
+        .join(
+            new JoinGroup(group.id, isNew, request.protocolType(), request.member()), answer, now);
   }
 
   void sync(SyncGroup request, Consumer<GroupResponse> answer, long now) {
@@ -68,5 +137,20 @@ final class ClassicGroups {
     Failed refusal =
         of(groups.find(request.groupId())).heartbeat(request.memberId(), request.generation(), now);
     return refusal == null ? new Done(ErrorCode.NONE) : refusal;
+  }
+
+  /** Operators remove members of all kinds with this request. */
+  GroupResponse remove(RemoveMember request, long now) {
+    Group group = groups.find(request.groupId());
+    String id = request.memberId();
+    Group.Member member =
+        MemberIds.lasting(id).equals(id)
+            ? group.members.getOrDefault(id, group.consumerOf(MemberIds.instanceOf(id)))
+            : null;
+    if (member == null) {
+      return of(group).leave(id, now);
+    }
+    groups.remove(group, List.of(member));
+    return new Done(ErrorCode.NONE);
   }
 }

@@ -17,6 +17,9 @@ final class ClassicMember {
   ClassicMembership membership;
   ByteBuffer assignment;
 
+  /** Whether it has asked for the assignment of its generation. The log does not have this. */
+  boolean hasSynced = true;
+
   /** Its join while the group prepares a rebalance, its sync while it completes one; or null. */
   private Consumer<GroupResponse> waiting;
 

@@ -2,10 +2,11 @@ package io.tidemark.coordinator.group;
 
 import io.tidemark.protocol.ClassicMembership;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 
 /** Decides which assignor the members of a classic group use. */
 final class ClassicProtocols {
@@ -13,16 +14,23 @@ final class ClassicProtocols {
 
   /** The favourite of most members among the assignors that all support; empty without members. */
   static String vote(List<ClassicMembership> members) {
+    Set<String> common = common(members);
     Map<String, Integer> votes = new LinkedHashMap<>();
-    members.forEach(
-        it -> votes.merge(preferredProtocol(it, members).orElseThrow(), 1, Integer::sum));
+    for (ClassicMembership member : members) {
+      String favourite = names(member).stream().filter(common::contains).findFirst().orElseThrow();
+      votes.merge(favourite, 1, Integer::sum);
+    }
     return votes.keySet().stream().max(Comparator.comparing(votes::get)).orElse("");
   }
 
-  static Optional<String> preferredProtocol(ClassicMembership member, List<ClassicMembership> all) {
-    return member.protocols().stream()
-        .map(ClassicMembership.Protocol::name)
-        .filter(name -> all.stream().allMatch(it -> it.metadata(name).isPresent()))
-        .findFirst();
+  /** The assignors that all support. */
+  static Set<String> common(List<ClassicMembership> members) {
+    Set<String> common = new HashSet<>(members.isEmpty() ? List.of() : names(members.get(0)));
+    members.forEach(it -> common.retainAll(names(it)));
+    return common;
+  }
+
+  private static List<String> names(ClassicMembership member) {
+    return member.protocols().stream().map(ClassicMembership.Protocol::name).toList();
   }
 }

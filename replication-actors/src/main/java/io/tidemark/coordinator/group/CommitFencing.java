@@ -6,7 +6,10 @@ import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupResponse.Failed;
 
-/** Decides who may commit a group's offsets. */
+/**
+ * Decides who may commit a group's offsets. A native member commits only its own partitions. As in
+ * Kafka, one of Kafka's consumers may commit any partition in its current generation or epoch.
+ */
 final class CommitFencing {
   private CommitFencing() {}
 
@@ -20,13 +23,19 @@ final class CommitFencing {
     if (commit.memberId().isEmpty()) {
       return inTransaction || !group.hasMembers() ? null : unknown(group.id, "");
     }
-    if (group.classic != null) {
+    Group.Member member = group.members.get(commit.memberId());
+    if (member != null && member.consumer != null) {
+      return refuseStale(member, commit, inTransaction);
+    }
+    if (member == null && group.classic != null) {
       Failed outdated = group.classic.refuseOutdated(commit.memberId(), commit.generation());
-      boolean lacksAssignment = !inTransaction && group.state() == GroupState.COMPLETING_REBALANCE;
+      boolean lacksAssignment =
+          !inTransaction && group.classic.state() == GroupState.COMPLETING_REBALANCE;
       return outdated == null && lacksAssignment ? ClassicMember.REJOIN : outdated;
     }
-    Group.Member member = group.members.get(commit.memberId());
-    if (member == null || (inTransaction && commit.version() <= member.joined)) {
+    if (member == null
+        || member.isProxy()
+        || (inTransaction && commit.version() <= member.joined)) {
       return unknown(group.id, commit.memberId());
     }
     // A rebalance that leaves the member its partitions does not abort its transaction.
@@ -35,13 +44,24 @@ final class CommitFencing {
         : refuseOutdated(group, member, commit, versionsFrom);
   }
 
+  private static Failed refuseStale(
+      Group.Member member, CommitOffsets commit, boolean inTransaction) {
+    return member.consumer.mayCommit(commit.generation(), commit.offsets())
+        ? null
+        : new Failed(
+            // Producers know only the classic protocol's error.
+            inTransaction ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
+            "member '%s' has not had these partitions ever since epoch %d; nothing was committed"
+                .formatted(member.id, commit.generation()));
+  }
+
   private static Failed refuseOutdated(
       Group group, Group.Member member, CommitOffsets commit, long versionsFrom) {
-    if (commit.generation() != group.generation.number()) {
+    if (commit.generation() != group.generation) {
       return new Failed(
           ErrorCode.ILLEGAL_GENERATION,
           "group '%s' has generation %d, but the commit of member '%s' has %d; nothing was committed"
-              .formatted(group.id, group.generation.number(), member.id, commit.generation()));
+              .formatted(group.id, group.generation, member.id, commit.generation()));
     }
     if (commit.version() <= versionsFrom) {
       return new Failed(

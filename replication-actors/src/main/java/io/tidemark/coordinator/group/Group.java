@@ -3,9 +3,11 @@ package io.tidemark.coordinator.group;
 import io.tidemark.common.GroupState;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,10 +24,21 @@ import java.util.function.LongSupplier;
  * removed.
  */
 final class Group {
+  /** Kafka's names for the coordinator's two ways to assign; see {@link PartitionAssignor}. */
+  static final String UNIFORM = "uniform";
+
+  static final String RANGE = "range";
+
   private static final long NANOS_PER_MS = 1_000_000;
 
-  /** One membership of a consumer in the group. */
+  /**
+   * A member that gets its partitions from the coordinator: a native consumer, one of KIP-848, or
+   * the proxy of a classic one.
+   */
   static final class Member {
+    /** The IDs of proxies begin so. */
+    static final String PROXY = "classic#";
+
     final String id;
 
     /** See {@link GroupRecord.Member#joined}. */
@@ -42,6 +55,12 @@ final class Group {
 
     /** The assignment that it was last sent, with {@link #version}; null before the first one. */
     private Set<PartitionId> sentAssignment;
+
+    /** Null unless it is a consumer of KIP-848. */
+    ConsumerMember consumer;
+
+    /** Of a proxy: its consumer's assignment in the current generation; null until it is needed. */
+    Set<PartitionId> ofGeneration;
 
     long version;
     long commitSequence;
@@ -61,17 +80,59 @@ final class Group {
     boolean isSettled() {
       return held.equals(target);
     }
+
+    boolean isProxy() {
+      return id.startsWith(PROXY);
+    }
+
+    boolean isNative() {
+      return consumer == null && !isProxy();
+    }
+
+    /** A proxy has no session of its own. */
+    boolean isExpired(long now) {
+      return !isProxy() && (deadline <= now || (consumer != null && consumer.isOverdue(now)));
+    }
+
+    /** The partitions that it has and keeps. */
+    Set<PartitionId> assignment() {
+      return sentAssignment;
+    }
+
+    /** Its share of the limit for a group's members. A proxy's consumer is counted instead. */
+    int estimatedBytes() {
+      if (consumer != null) {
+        return consumer.estimatedBytes();
+      }
+      return isProxy() ? 0 : GroupRecord.Member.sizeOf(id, topics);
+    }
+
+    private GroupRecord.Member record() {
+      List<PartitionId> all = List.copyOf(held);
+      return new GroupRecord.Member(
+          id,
+          joined,
+          isNative() ? topics : List.of(),
+          sessionTimeoutMs,
+          all,
+          consumer == null ? List.of() : List.of(consumer.record(all)));
+    }
   }
 
   final String id;
-  final Generation generation = new Generation();
+
+  /** Counts the changes of {@link #members} and their topics. */
+  int generation;
+
+  /** The highest epoch of a consumer of KIP-848. No epoch is given twice. */
+  int memberEpoch;
 
   /**
    * See {@link GroupRecord.GroupIdle}; −1 while the group has members, or before the first check.
    */
   long idleSinceMs = -1;
 
-  /** Null unless its last members assigned the work themselves; then {@link #members} is empty. */
+  /** Null unless it has members of Kafka's classic protocol, or had them last. */
   ClassicGroup classic;
 
   final Map<String, Member> members = new TreeMap<>();
@@ -87,9 +148,44 @@ final class Group {
   Member add(String memberId, long joined, List<String> topics, int sessionTimeoutMs) {
     Member member = new Member(memberId, joined, topics, sessionTimeoutMs);
     members.put(memberId, member);
-    classic = null;
+    if (!hasClassicMembers()) {
+      classic = null;
+    }
     idleSinceMs = -1;
     return member;
+  }
+
+  /**
+   * @param before the member whose place and partitions it takes; or null
+   */
+  Member addConsumer(ConsumerMember consumer, int sessionTimeoutMs, Member before) {
+    if (before != null) {
+      remove(before);
+    }
+    Member member = add(consumer.membership.id(), 0, consumer.topics(), sessionTimeoutMs);
+    member.consumer = consumer;
+    hold(member, before == null ? Set.of() : before.held);
+    return member;
+  }
+
+  /** Gives a member those of the partitions that are free. */
+  void hold(Member member, Collection<PartitionId> partitions) {
+    for (PartitionId partition : partitions) {
+      if (holders.putIfAbsent(partition, member.id) == null) {
+        member.held.add(partition);
+      }
+    }
+  }
+
+  /** The static consumer of KIP-848 with this instance ID; null for none, or without an ID. */
+  Member consumerOf(String instanceId) {
+    return instanceId == null || instanceId.isEmpty()
+        ? null
+        : members.values().stream()
+            .filter(it -> it.consumer != null)
+            .filter(it -> it.consumer.membership.instanceId().equals(instanceId))
+            .findAny()
+            .orElse(null);
   }
 
   void remove(Member member) {
@@ -99,32 +195,29 @@ final class Group {
 
   /** Restores the group from its record. */
   void restore(GroupRecord.GroupChanged record) {
-    generation.restore(record.generation());
+    generation = record.generation();
+    memberEpoch = record.memberEpoch();
     classic = null;
     members.clear();
     holders.clear();
     for (GroupRecord.Member each : record.members()) {
       Member member = add(each.id(), each.joined(), each.topics(), each.sessionTimeoutMs());
-      member.held.addAll(each.held());
-      each.held().forEach(partition -> holders.put(partition, each.id()));
+      hold(member, each.held());
+      for (GroupRecord.ConsumerState stored : each.consumer()) {
+        member.consumer = new ConsumerMember(stored, each.held());
+        member.topics = member.consumer.topics();
+      }
     }
   }
 
   GroupRecord record(int epoch) {
-    if (classic != null) {
-      return classic.record(epoch);
-    }
-    List<GroupRecord.Member> all = new ArrayList<>();
-    for (Member member : members.values()) {
-      all.add(
-          new GroupRecord.Member(
-              member.id,
-              member.joined,
-              member.topics,
-              member.sessionTimeoutMs,
-              List.copyOf(member.held)));
-    }
-    return new GroupRecord.GroupChanged(epoch, id, generation.number(), all);
+    return new GroupRecord.GroupChanged(
+        epoch,
+        id,
+        generation,
+        members.values().stream().map(Member::record).toList(),
+        memberEpoch,
+        classic == null ? List.of() : List.of(classic.record()));
   }
 
   GroupRecord pendingRecord(int epoch) {
@@ -132,12 +225,29 @@ final class Group {
   }
 
   boolean hasMembers() {
-    return classic == null ? !members.isEmpty() : classic.state() != GroupState.EMPTY;
+    return !members.isEmpty() || hasClassicMembers();
+  }
+
+  boolean hasClassicMembers() {
+    return classic != null && classic.size() > 0;
+  }
+
+  /** Classic members assign by themselves only while they are alone. */
+  boolean coordinatorAssigns() {
+    return !members.values().stream().allMatch(Member::isProxy);
+  }
+
+  int size() {
+    return (int) members.values().stream().filter(it -> !it.isProxy()).count()
+        + (classic == null ? 0 : classic.size());
   }
 
   GroupState state() {
-    if (members.isEmpty()) {
-      return classic == null ? GroupState.EMPTY : classic.state();
+    if (hasClassicMembers() && classic.state() != GroupState.STABLE) {
+      return classic.state();
+    }
+    if (!hasMembers()) {
+      return GroupState.EMPTY;
     }
     return members.values().stream().allMatch(Member::isSettled)
         ? GroupState.STABLE
@@ -149,24 +259,40 @@ final class Group {
     if (classic != null) {
       return classic.protocolType();
     }
-    return generation.number() == 0 ? "" : "consumer";
+    return generation == 0 ? "" : ConsumerProtocol.TYPE;
+  }
+
+  /** The coordinator's assignor. As in Kafka, consumers of KIP-848 must ask for the range. */
+  String assignor() {
+    return members.values().stream()
+            .allMatch(it -> it.consumer != null && !it.consumer.membership.assignor().equals(RANGE))
+        ? UNIFORM
+        : RANGE;
+  }
+
+  /** 0 unless it has consumers of KIP-848, or had them last. */
+  int consumerEpoch() {
+    boolean hasConsumers = members.values().stream().anyMatch(it -> it.consumer != null);
+    return hasConsumers || (members.isEmpty() && classic == null) ? memberEpoch : 0;
   }
 
   boolean subscribesTo(PartitionId partition) {
     return topicNames.containsKey(partition);
   }
 
-  boolean isEmpty() {
-    return !hasMembers() && offsets.isEmpty() && pending.isEmpty();
+  boolean hadMembers() {
+    return generation > 0 || classic != null;
   }
 
-  /** Size of all members' IDs and topics in bytes. */
+  /** False for a group that has nothing to show and nothing to store. */
+  boolean exists() {
+    return hadMembers() || !offsets.isEmpty() || !pending.isEmpty();
+  }
+
+  /** Size of all members' IDs and subscriptions in bytes. */
   int membershipBytes() {
-    int bytes = 0;
-    for (Member member : members.values()) {
-      bytes += GroupRecord.Member.sizeOf(member.id, member.topics);
-    }
-    return bytes;
+    return members.values().stream().mapToInt(Member::estimatedBytes).sum()
+        + (classic == null ? 0 : classic.membershipBytes());
   }
 
   /** Computes a new target assignment; {@link #settle} applies it step by step. */
@@ -182,12 +308,13 @@ final class Group {
         }
       }
     }
-    Map<String, Set<PartitionId>> plan = PartitionAssignor.assign(subscriptions, topics, holders);
+    Map<String, Set<PartitionId>> plan =
+        PartitionAssignor.assign(subscriptions, topics, holders, assignor().equals(RANGE));
     members.values().forEach(member -> member.target = plan.get(member.id));
   }
 
   /** Removes the partitions that a member no longer reads. */
-  boolean releasePartitions(Member member, List<PartitionId> stillHeld) {
+  boolean releasePartitions(Member member, Collection<PartitionId> stillHeld) {
     Set<PartitionId> gone = new HashSet<>(member.held);
     stillHeld.forEach(gone::remove);
     for (PartitionId partition : gone) {
@@ -202,10 +329,13 @@ final class Group {
    * Assigns free partitions to their new members, and gives each member whose assignment has
    * changed a new version.
    *
-   * @return whether any partition was assigned
+   * @return whether any partition was assigned or released
    */
   boolean settle(LongSupplier versions) {
     boolean given = false;
+    for (Member member : members.values()) {
+      given |= member.consumer != null && releaseUnread(member);
+    }
     // A new reader must wait until it is known where to start.
     Set<PartitionId> unstable = pending.partitions();
     for (Member member : members.values()) {
@@ -225,6 +355,17 @@ final class Group {
     return given;
   }
 
+  /** Releases the partitions that must move, and that the consumer has revoked or never got. */
+  private boolean releaseUnread(Member member) {
+    List<PartitionId> unread =
+        member.held.stream()
+            .filter(it -> !member.target.contains(it) && !member.consumer.mayRead(it))
+            .toList();
+    unread.forEach(member.held::remove);
+    unread.forEach(holders::remove);
+    return !unread.isEmpty();
+  }
+
   /** The partitions that a member may read, each with the group's committed position. */
   List<AssignedPartition> assignment(Member member) {
     List<AssignedPartition> all = new ArrayList<>();
@@ -236,7 +377,7 @@ final class Group {
       CommittedOffset at = offsets.getOrDefault(partition, new CommittedOffset(partition, -1, -1));
       all.add(
           new AssignedPartition(
-              partition, topicNames.get(partition), at.offset(), at.leaderEpoch()));
+              partition, topicNames.get(partition), Math.max(-1, at.offset()), at.leaderEpoch()));
     }
     return all;
   }

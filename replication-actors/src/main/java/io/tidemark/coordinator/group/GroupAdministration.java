@@ -2,19 +2,23 @@ package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.coordinator.group.GroupRecord.OffsetsDeleted;
+import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupRequest.DeleteOffsets;
 import io.tidemark.protocol.GroupResponse;
+import io.tidemark.protocol.GroupResponse.DescribedConsumer;
 import io.tidemark.protocol.GroupResponse.Done;
 import io.tidemark.protocol.GroupResponse.Failed;
 import io.tidemark.protocol.GroupResponse.GroupDescribed;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Describes and deletes groups for operators. */
 final class GroupAdministration {
-  /** Kafka's name for an assignor in the coordinator that spreads partitions evenly. */
-  private static final String ASSIGNOR = "uniform";
-
   private final int epoch;
   private final Groups groups;
   private final CoordinatorLog<GroupRecord> log;
@@ -27,29 +31,30 @@ final class GroupAdministration {
 
   GroupResponse describe(String groupId) {
     Group group = groups.find(groupId);
-    if (group.isEmpty()) {
+    if (!group.exists()) {
       return notFound(group);
     }
-    return group.classic == null
-        ? new GroupDescribed(
-            ErrorCode.NONE,
-            group.state(),
-            group.protocolType(),
-            group.hasMembers() ? ASSIGNOR : "",
-            GroupListing.membersOf(group),
-            List.of())
-        : new GroupDescribed(
-            ErrorCode.NONE,
-            group.state(),
-            group.protocolType(),
-            group.classic.protocol(),
-            List.of(),
-            group.classic.members());
+    String leadersAssignor = group.classic == null ? "" : group.classic.protocol();
+    return new GroupDescribed(
+        ErrorCode.NONE,
+        group.state(),
+        group.protocolType(),
+        group.coordinatorAssigns() ? group.assignor() : leadersAssignor,
+        GroupListing.membersOf(group, groups.topics()),
+        group.classic == null ? List.of() : group.classic.members(),
+        group.members.values().stream()
+            .filter(it -> it.consumer != null)
+            .map(
+                it ->
+                    new DescribedConsumer(
+                        it.consumer.membership, it.consumer.epoch(), List.copyOf(it.target)))
+            .toList(),
+        group.consumerEpoch());
   }
 
   GroupResponse delete(String groupId) {
     Group group = groups.find(groupId);
-    if (group.isEmpty()) {
+    if (!group.exists()) {
       return notFound(group);
     }
     if (group.hasMembers() || !group.pending.isEmpty()) {
@@ -61,13 +66,15 @@ final class GroupAdministration {
 
   GroupResponse deleteOffsets(DeleteOffsets request) {
     Group group = groups.find(request.groupId());
-    if (group.isEmpty()) {
+    if (!group.exists()) {
       return notFound(group);
     }
-    if (group.classic != null && group.hasMembers()) {
+    if (group.hasClassicMembers() && !group.protocolType().equals(ConsumerProtocol.TYPE)) {
       return notEmpty(group);
     }
-    if (request.partitions().stream().anyMatch(group::subscribesTo)) {
+    Set<UUID> ofClassic = topicsOfClassicMembers(group);
+    if (request.partitions().stream()
+        .anyMatch(it -> group.subscribesTo(it) || ofClassic.contains(it.topicId()))) {
       return new Failed(
           ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
           "members of group '%s' read this topic; stop them first".formatted(group.id));
@@ -80,6 +87,18 @@ final class GroupAdministration {
     apply(record);
     log.append(() -> record);
     return new Done(ErrorCode.NONE);
+  }
+
+  private Set<UUID> topicsOfClassicMembers(Group group) {
+    return group.classic == null
+        ? Set.of()
+        : group.classic.members().stream()
+            .flatMap(it -> it.member().subscription().stream())
+            .flatMap(it -> it.topics().stream())
+            .map(groups.topics()::get)
+            .filter(Objects::nonNull)
+            .map(TopicPartitions::id)
+            .collect(Collectors.toSet());
   }
 
   void apply(OffsetsDeleted record) {

@@ -30,6 +30,7 @@ public final class GroupCoordinator
   private final Groups groups;
   private final TransactionalOffsets transactions;
   private final ClassicGroups classic;
+  private final ConsumerGroups consumers;
   private final GroupAdministration administration;
   private final GroupOwners owners;
   private boolean leads;
@@ -40,6 +41,7 @@ public final class GroupCoordinator
     this.groups = new Groups(epoch, settings, log::append);
     this.classic = new ClassicGroups(groups, settings);
     this.owners = new GroupOwners(epoch, settings.maxGroups(), groups, log);
+    this.consumers = new ConsumerGroups(groups);
     this.administration = new GroupAdministration(epoch, groups, log);
     this.transactions = new TransactionalOffsets(epoch, partition, groups, settings, log);
   }
@@ -62,7 +64,6 @@ public final class GroupCoordinator
   public void load(GroupRecord record) {
     if (record instanceof GroupRecord.GroupChanged changed) {
       groups.load(changed);
-    } else if (record instanceof GroupRecord.ClassicGroupChanged changed) {
       classic.load(changed);
     } else if (record instanceof GroupRecord.OffsetsDeleted deleted) {
       administration.apply(deleted);
@@ -101,6 +102,14 @@ public final class GroupCoordinator
       classic.sync(sync, answer, now);
     } else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) {
       answer.accept(classic.heartbeat(heartbeat, now));
+    } else if (request instanceof GroupRequest.ReserveMemberId reservation) {
+      answer.accept(classic.reserve(reservation));
+    } else if (request instanceof GroupRequest.RemoveMember removal) {
+      answer.accept(classic.remove(removal, now));
+    } else if (request instanceof GroupRequest.ConsumerHeartbeat heartbeat) {
+      answer.accept(consumers.heartbeat(heartbeat, now));
+    } else if (request instanceof GroupRequest.PatternMatched matched) {
+      answer.accept(consumers.patternMatched(matched));
     } else if (request instanceof GroupRequest.DescribeGroup) {
       answer.accept(administration.describe(request.groupId()));
     } else if (request instanceof GroupRequest.DeleteGroup) {

@@ -1,7 +1,9 @@
 package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupResponse.GroupsListed;
 import io.tidemark.protocol.GroupResponse.ListedGroup;
 import io.tidemark.protocol.GroupResponse.ListedMember;
@@ -9,47 +11,67 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
 /** Lists groups in pages, so that heartbeats do not wait behind a long listing. */
 final class GroupListing {
   /** A page ends after the group with which it reaches so many groups, members and offsets. */
   static final int PAGE_ENTRIES = 1_000;
 
+  private static final int ENTRY_BYTES = 64;
+
   private GroupListing() {}
 
-  static GroupsListed firstPage(Collection<Group> groups) {
+  static GroupsListed firstPage(Collection<Group> groups, Map<String, TopicPartitions> topics) {
     List<ListedGroup> page = new ArrayList<>();
     Iterator<Group> rest = groups.iterator();
     for (int entries = 0; entries < PAGE_ENTRIES && rest.hasNext(); ) {
       Group group = rest.next();
-      if (!group.isEmpty()) {
-        ListedGroup listed = describe(group);
+      if (group.exists()) {
+        ListedGroup listed = describe(group, topics);
         page.add(listed);
-        entries += 1 + listed.members().size() + group.offsets.size();
+        // The empty ID asks for the first page, so no page may end with that group.
+        entries +=
+            group.id.isEmpty()
+                ? 0
+                : 1
+                    + group.id.length() / ENTRY_BYTES
+                    + listed.members().size()
+                    + group.offsets.size();
       }
     }
     return new GroupsListed(ErrorCode.NONE, page, rest.hasNext());
   }
 
-  private static ListedGroup describe(Group group) {
+  private static ListedGroup describe(Group group, Map<String, TopicPartitions> topics) {
     return new ListedGroup(
         group.id,
-        membersOf(group),
+        membersOf(group, topics),
         group.offsets.values().stream()
+            .filter(it -> it.offset() >= 0)
             .map(it -> new CommittedOffset(it.partition(), it.offset(), it.leaderEpoch()))
             .toList(),
         group.state(),
-        group.protocolType());
+        group.protocolType(),
+        group.consumerEpoch());
   }
 
-  /** The coordinator cannot read which partitions the members of a classic group have. */
-  static List<ListedMember> membersOf(Group group) {
-    return group.classic == null
-        ? group.members.values().stream()
-            .map(it -> new ListedMember(it.id, List.copyOf(it.held)))
-            .toList()
-        : group.classic.members().stream()
-            .map(it -> new ListedMember(it.member().id(), List.of()))
-            .toList();
+  /** The coordinator can read the assignments of classic members only if they are consumers. */
+  static List<ListedMember> membersOf(Group group, Map<String, TopicPartitions> topics) {
+    List<ListedMember> all = new ArrayList<>();
+    group.members.values().stream()
+        .filter(it -> !it.isProxy())
+        .forEach(it -> all.add(new ListedMember(it.id, List.copyOf(it.held))));
+    if (group.classic != null) {
+      boolean isReadable = group.protocolType().equals(ConsumerProtocol.TYPE);
+      MixedGroup mixed = new MixedGroup(group, topics);
+      for (var each : group.classic.members()) {
+        all.add(
+            new ListedMember(
+                each.member().id(),
+                isReadable ? List.copyOf(mixed.assignmentOf(each)) : List.of()));
+      }
+    }
+    return all;
   }
 }

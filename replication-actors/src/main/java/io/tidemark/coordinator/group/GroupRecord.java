@@ -3,8 +3,10 @@ package io.tidemark.coordinator.group;
 import io.tidemark.coordinator.CoordinatorRecord;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.ConsumerMembership;
+import io.tidemark.protocol.OptionalField;
 import io.tidemark.protocol.PartitionId;
-import java.nio.charset.StandardCharsets;
+import io.tidemark.protocol.TextSize;
 import java.util.Collection;
 import java.util.List;
 
@@ -26,63 +28,102 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   }
 
   /**
-   * The members of a group in one generation.
+   * All members of a group.
    *
-   * @param members empty when all members have left
+   * @param members those that get their partitions from the coordinator
+   * @param memberEpoch the highest epoch that a consumer of KIP-848 has had
+   * @param classic one element if the group has members of the classic protocol, or had them last
    */
-  record GroupChanged(int epoch, String groupId, int generation, List<Member> members)
+  record GroupChanged(
+      int epoch,
+      String groupId,
+      int generation,
+      List<Member> members,
+      @OptionalField int memberEpoch,
+      @OptionalField List<ClassicState> classic)
       implements GroupRecord {
+    /** With native members only. */
+    public GroupChanged(int epoch, String groupId, int generation, List<Member> members) {
+      this(epoch, groupId, generation, members, 0, List.of());
+    }
+
     @Override
     public int estimatedBytes() {
-      int bytes = 128 + groupId.length();
-      for (Member member : members) {
-        bytes += member.estimatedBytes();
-      }
-      return bytes;
+      return 128
+          + TextSize.of(groupId)
+          + members.stream().mapToInt(Member::estimatedBytes).sum()
+          + classic.stream().mapToInt(ClassicState::estimatedBytes).sum();
     }
   }
 
   /**
    * @param joined all versions of the member's assignment are above this number. A member with a
    *     lower version comes from an earlier membership that the group has ended
+   * @param topics empty for Kafka's consumers, whose own state has them
    * @param held the partitions that the member may read; nobody else gets them until it has revoked
    *     them
+   * @param consumer one element for a consumer of KIP-848
    */
   record Member(
-      String id, long joined, List<String> topics, int sessionTimeoutMs, List<PartitionId> held) {
+      String id,
+      long joined,
+      List<String> topics,
+      int sessionTimeoutMs,
+      List<PartitionId> held,
+      @OptionalField List<ConsumerState> consumer) {
+    /** A native member. */
+    public Member(
+        String id, long joined, List<String> topics, int sessionTimeoutMs, List<PartitionId> held) {
+      this(id, joined, topics, sessionTimeoutMs, held, List.of());
+    }
+
     int estimatedBytes() {
-      return 64 + sizeOf(id, topics) + 32 * held.size();
+      return 80
+          + sizeOf(id, topics)
+          + 32 * held.size()
+          + consumer.stream().mapToInt(ConsumerState::estimatedBytes).sum();
     }
 
     static int sizeOf(String id, List<String> topics) {
-      int bytes = id.getBytes(StandardCharsets.UTF_8).length;
-      for (String topic : topics) {
-        bytes += 4 + topic.getBytes(StandardCharsets.UTF_8).length;
-      }
-      return bytes;
+      return TextSize.of(id) + TextSize.of(topics);
     }
   }
 
   /**
-   * The members of a group with opaque assignments. It replaces {@link GroupChanged}, and the other
-   * way round.
+   * A consumer of KIP-848.
+   *
+   * @param matched the topics that match its regular expression
+   * @param since for each held partition, the epoch in which the consumer got it; negated while the
+   *     consumer revokes it, and 0 before it was sent
+   */
+  record ConsumerState(
+      ConsumerMembership member,
+      List<String> matched,
+      int epoch,
+      int previousEpoch,
+      List<Integer> since) {
+    int estimatedBytes() {
+      return 24 + member.estimatedBytes() + TextSize.of(matched);
+    }
+  }
+
+  /**
+   * The members of Kafka's classic protocol.
    *
    * @param stable false when the members must join again
+   * @param byCoordinator whether the coordinator has made the assignments, and not the leader
    * @param members the leader first
    */
-  record ClassicGroupChanged(
-      int epoch,
-      String groupId,
+  record ClassicState(
       int generation,
       String protocolType,
       String protocol,
       boolean stable,
-      List<ClassicMembership.Assigned> members)
-      implements GroupRecord {
-    @Override
-    public int estimatedBytes() {
-      return 192
-          + 3 * (groupId.length() + protocolType.length() + protocol.length())
+      boolean byCoordinator,
+      List<ClassicMembership.Assigned> members) {
+    int estimatedBytes() {
+      return 96
+          + TextSize.of(List.of(protocolType, protocol))
           + members.stream()
               .mapToInt(it -> it.member().estimatedBytes() + it.assignment().remaining())
               .sum();
@@ -93,7 +134,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       implements GroupRecord {
     @Override
     public int estimatedBytes() {
-      return 128 + groupId.length() + 32 * partitions.size();
+      return 128 + TextSize.of(groupId) + 32 * partitions.size();
     }
   }
 
@@ -101,7 +142,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       implements GroupRecord {
     @Override
     public int estimatedBytes() {
-      return 128 + groupId.length() + bytesOf(offsets);
+      return 128 + TextSize.of(groupId) + bytesOf(offsets);
     }
   }
 
@@ -117,7 +158,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
     @Override
     public int estimatedBytes() {
       return 128
-          + groupId.length()
+          + TextSize.of(groupId)
           + bytesOf(committed)
           + pending.stream().mapToInt(Pending::estimatedBytes).sum();
     }
@@ -161,7 +202,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   record GroupIdle(int epoch, String groupId, long sinceMs) implements GroupRecord {
     @Override
     public int estimatedBytes() {
-      return 128 + groupId.length();
+      return 128 + TextSize.of(groupId);
     }
   }
 
@@ -171,7 +212,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   record GroupExpired(int epoch, String groupId) implements GroupRecord {
     @Override
     public int estimatedBytes() {
-      return 128 + groupId.length();
+      return 128 + TextSize.of(groupId);
     }
   }
 

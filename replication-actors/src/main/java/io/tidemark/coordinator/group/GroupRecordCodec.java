@@ -5,14 +5,16 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.protocol.CborCodec;
+import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.CommittedOffset;
+import io.tidemark.protocol.ConsumerMembership;
 import io.tidemark.protocol.PartitionId;
 import java.util.Map;
 
 /**
  * Encodes a {@link GroupRecord}: a version byte, then CBOR. The names of record types are fixed
- * here, so that a class can be renamed and old logs stay readable. Partitions and offsets are
- * arrays without field names, because there are many.
+ * here, so that a class can be renamed and old logs stay readable. Partitions, offsets and Kafka's
+ * members are arrays without field names, because there are many.
  */
 public final class GroupRecordCodec {
   private static final CborCodec<GroupRecord> CODEC =
@@ -20,9 +22,22 @@ public final class GroupRecordCodec {
           "group",
           GroupRecord.class,
           Map.of(
-              GroupRecord.class, Kinds.class,
-              PartitionId.class, PartitionByPosition.class,
-              CommittedOffset.class, OffsetByPosition.class));
+              GroupRecord.class,
+              Kinds.class,
+              PartitionId.class,
+              PartitionByPosition.class,
+              CommittedOffset.class,
+              OffsetByPosition.class,
+              ClassicMembership.class,
+              ClassicByPosition.class,
+              ClassicMembership.Protocol.class,
+              ProtocolByPosition.class,
+              ClassicMembership.Assigned.class,
+              AssignedByPosition.class,
+              ConsumerMembership.class,
+              ConsumerByPosition.class,
+              GroupRecord.ConsumerState.class,
+              ConsumerStateByPosition.class));
 
   private GroupRecordCodec() {}
 
@@ -44,9 +59,6 @@ public final class GroupRecordCodec {
     @JsonSubTypes.Type(value = GroupRecord.GroupChanged.class, name = "group-changed"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsCommitted.class, name = "offsets-committed"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsPending.class, name = "offsets-pending"),
-    @JsonSubTypes.Type(
-        value = GroupRecord.ClassicGroupChanged.class,
-        name = "classic-group-changed"),
     @JsonSubTypes.Type(value = GroupRecord.OffsetsDeleted.class, name = "offsets-deleted"),
     @JsonSubTypes.Type(value = GroupRecord.GroupOwned.class, name = "group-owned"),
     @JsonSubTypes.Type(value = GroupRecord.GroupIdle.class, name = "group-idle"),
@@ -61,4 +73,40 @@ public final class GroupRecordCodec {
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({"partition", "offset", "leaderEpoch", "metadata"})
   private interface OffsetByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({
+    "id",
+    "clientId",
+    "host",
+    "sessionTimeoutMs",
+    "rebalanceTimeoutMs",
+    "protocols"
+  })
+  private interface ClassicByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"name", "metadata"})
+  private interface ProtocolByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"member", "assignment"})
+  private interface AssignedByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({
+    "id",
+    "instanceId",
+    "clientId",
+    "host",
+    "rebalanceTimeoutMs",
+    "assignor",
+    "topics",
+    "pattern"
+  })
+  private interface ConsumerByPosition {}
+
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  @JsonPropertyOrder({"member", "matched", "epoch", "previousEpoch", "since"})
+  private interface ConsumerStateByPosition {}
 }

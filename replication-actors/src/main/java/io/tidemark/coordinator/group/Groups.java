@@ -20,7 +20,6 @@ import io.tidemark.protocol.GroupResponse.Failed;
 import io.tidemark.protocol.GroupResponse.OffsetsFetched;
 import io.tidemark.protocol.PartitionId;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +37,8 @@ import java.util.stream.Collectors;
  * wait for that.
  */
 final class Groups {
+  /** A group without members and offsets is shown for so long, as in Kafka. */
+  private static final long EMPTY_RETENTION_MS = 600_000;
 
   private final int epoch;
   private final GroupSettings settings;
@@ -89,7 +90,12 @@ final class Groups {
     versionsFrom = newVersionsFrom;
     lastVersion = newVersionsFrom;
     for (Group group : groups.values()) {
-      group.members.values().forEach(member -> member.recordHeartbeat(now));
+      for (Group.Member member : group.members.values()) {
+        member.recordHeartbeat(now);
+        if (member.consumer != null) {
+          member.consumer.awaitRevocation(now);
+        }
+      }
       plan(group);
       if (group.classic != null) {
         group.classic.loaded(now);
@@ -104,7 +110,7 @@ final class Groups {
   GroupResponse on(GroupRequest request, long now) {
     String id = request.groupId();
     if (request instanceof GroupRequest.ListGroups) {
-      return GroupListing.firstPage(groups.tailMap(id, false).values());
+      return GroupListing.firstPage(groups.tailMap(id, id.isEmpty()).values(), topics);
     }
     Group group = find(id);
     if (request instanceof Heartbeat heartbeat) {
@@ -114,9 +120,7 @@ final class Groups {
       return commit(group, commit, now);
     }
     if (request instanceof Leave leave) {
-      return group.classic == null
-          ? leave(group, leave)
-          : group.classic.leave(leave.memberId(), now);
+      return leave(group, leave);
     }
     if (request instanceof FetchOffsets fetch) {
       List<CommittedOffset> offsets = new ArrayList<>();
@@ -132,15 +136,14 @@ final class Groups {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
     }
     Group.Member member = group.members.get(heartbeat.memberId());
-    if (member == null && heartbeat.generation() != Heartbeat.JOIN) {
+    if (member == null ? heartbeat.generation() != Heartbeat.JOIN : !member.isNative()) {
       return CommitFencing.unknown(group.id, heartbeat.memberId());
     }
     if (member == null) {
-      Failed refusal = refuseToTake(group, heartbeat);
+      Failed refusal = admit(group, heartbeat.memberId(), bytesOf(heartbeat));
       if (refusal != null) {
         return refusal;
       }
-      groups.put(group.id, group);
       member =
           group.add(
               heartbeat.memberId(),
@@ -154,12 +157,11 @@ final class Groups {
       return CommitFencing.unknown(group.id, member.id);
     }
     member.recordHeartbeat(now);
-    if (!joins && heartbeat.generation() != group.generation.number()) {
+    if (!joins && heartbeat.generation() != group.generation) {
       return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat.version());
     }
     if (!member.topics.equals(subscribedTopics(heartbeat))) {
-      Failed refusal =
-          refuseSize(group, heartbeat, GroupRecord.Member.sizeOf(member.id, member.topics));
+      Failed refusal = refuseSize(group, bytesOf(heartbeat) - member.estimatedBytes());
       if (refusal != null) {
         return refusal;
       }
@@ -181,28 +183,38 @@ final class Groups {
       ErrorCode error, Group group, Group.Member member, long knownVersion) {
     return new Assigned(
         error,
-        group.generation.number(),
+        group.generation,
         member.version,
         knownVersion == member.version ? null : group.assignment(member),
         member.isSettled());
   }
 
-  private Failed refuseToTake(Group group, Heartbeat heartbeat) {
-    if (group.classic != null && group.hasMembers()) {
-      return ClassicAdmission.inconsistent(group);
-    }
-    if (group.members.size() >= settings.maxMembers()) {
-      return full("group '%s' already has %d members".formatted(group.id, group.members.size()));
-    }
-    Failed refusal = refuseSize(group, heartbeat, 0);
-    return refusal != null ? refusal : refuseToTake(group);
+  private static int bytesOf(Heartbeat heartbeat) {
+    return GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
   }
 
-  private Failed refuseSize(Group group, Heartbeat heartbeat, int replacedBytes) {
-    int bytes =
-        group.membershipBytes()
-            - replacedBytes
-            + GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
+  /**
+   * Creates the group if a member of this size may join and get its partitions from the
+   * coordinator. Returns null then, and otherwise the refusal.
+   */
+  Failed admit(Group group, String memberId, int bytes) {
+    if (memberId.startsWith(Group.Member.PROXY)) {
+      return new Failed(
+          ErrorCode.INVALID_REQUEST, "a member id must not begin with " + Group.Member.PROXY);
+    }
+    if (group.classic != null && !group.classic.acceptsAnyAssignor()) {
+      return ClassicAdmission.inconsistent(group);
+    }
+    if (group.size() >= settings.maxMembers()) {
+      return full("group '%s' already has %d members".formatted(group.id, group.size()));
+    }
+    Failed refusal = refuseSize(group, bytes);
+    return refusal != null ? refusal : keep(group);
+  }
+
+  /** Null when the group's members may grow by so many bytes. */
+  Failed refuseSize(Group group, int moreBytes) {
+    long bytes = (long) group.membershipBytes() + moreBytes;
     if (bytes > settings.maxMembershipBytes()) {
       return full(
           "the ids and topics of the members of group '%s' would need %d bytes of %d"
@@ -229,14 +241,17 @@ final class Groups {
       return new Failed(ErrorCode.INVALID_REQUEST, fault);
     }
     Group.Member member = group.members.get(commit.memberId());
-    if (member != null) {
+    boolean isNative = member != null && member.isNative();
+    if (isNative) {
       member.recordHeartbeat(now);
+    } else if (group.classic != null) {
+      group.classic.heartbeat(commit.memberId(), commit.generation(), now);
     }
     Failed refusal = admit(group, commit, false);
     if (refusal != null) {
       return refusal;
     }
-    if (member != null) {
+    if (isNative) {
       if (commit.sequence() <= member.commitSequence) {
         return new Done(ErrorCode.NONE);
       }
@@ -342,15 +357,14 @@ final class Groups {
   }
 
   private GroupResponse leave(Group group, Leave leave) {
-
     Group.Member member = group.members.get(leave.memberId());
-    if (member != null) {
+    if (member != null && member.isNative()) {
       remove(group, List.of(member));
     }
     return new Done(ErrorCode.NONE);
   }
 
-  private void remove(Group group, List<Group.Member> gone) {
+  void remove(Group group, List<Group.Member> gone) {
     gone.forEach(group::remove);
     newGeneration(group);
   }
@@ -379,18 +393,16 @@ final class Groups {
    * @param timeMs milliseconds since the epoch
    */
   void timePassed(long now, long timeMs) {
-    Map<Group, List<Group.Member>> silent = new HashMap<>();
     for (Group group : groups.values()) {
+      List<Group.Member> expired =
+          group.members.values().stream().filter(it -> it.isExpired(now)).toList();
+      if (!expired.isEmpty()) {
+        remove(group, expired);
+      }
       if (group.classic != null) {
         group.classic.timePassed(now);
       }
-      for (Group.Member member : group.members.values()) {
-        if (member.deadline <= now) {
-          silent.computeIfAbsent(group, key -> new ArrayList<>()).add(member);
-        }
-      }
     }
-    silent.forEach(this::remove);
     groups
         .values()
         .removeIf(
@@ -407,17 +419,29 @@ final class Groups {
       group.idleSinceMs = timeMs;
       log.accept(() -> idle);
     }
+    long retentionMs =
+        group.offsets.isEmpty()
+            ? Math.min(EMPTY_RETENTION_MS, settings.offsetsRetentionMs())
+            : settings.offsetsRetentionMs();
     // Waiting records of the group would otherwise be read after its deletion.
-    boolean expired =
-        timeMs - group.idleSinceMs >= settings.offsetsRetentionMs() && !queued.contains(group.id);
+    boolean expired = timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
     if (expired) {
       log.accept(() -> new GroupExpired(epoch, group.id));
     }
     return expired;
   }
 
-  private void newGeneration(Group group) {
-    group.generation.advance();
+  Map<String, TopicPartitions> topics() {
+    return topics;
+  }
+
+  MixedGroup mixed(Group group) {
+    return new MixedGroup(group, topics);
+  }
+
+  void newGeneration(Group group) {
+    group.generation++;
+    mixed(group).membersChanged();
     changed(group);
     plan(group);
   }
@@ -427,7 +451,7 @@ final class Groups {
     settle(group);
   }
 
-  private void settle(Group group) {
+  void settle(Group group) {
     if (group.settle(() -> ++lastVersion)) {
       changed(group);
     }
@@ -444,14 +468,15 @@ final class Groups {
   }
 
   /**
-   * All records for a group's current state; none for an empty group, which is thereby forgotten.
+   * All records for a group's current state; none for a group without any, which is thereby
+   * forgotten.
    */
   List<GroupRecord> wholeState(String groupId) {
     Group group = groups.get(groupId);
     if (group == null) {
       return List.of();
     }
-    if (group.isEmpty()) {
+    if (!group.exists()) {
       groups.remove(groupId);
       return List.of();
     }
@@ -464,7 +489,7 @@ final class Groups {
       all.add(group.pendingRecord(epoch));
     }
     // A crash may cut this list. No member may then hold a partition without its offsets.
-    if (group.generation.number() > 0) {
+    if (group.hadMembers()) {
       all.add(group.record(epoch));
     }
     if (group.idleSinceMs >= 0) {

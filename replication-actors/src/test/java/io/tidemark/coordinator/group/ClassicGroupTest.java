@@ -8,7 +8,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.GroupRequest.ClassicHeartbeat;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
-import io.tidemark.protocol.GroupRequest.Leave;
+import io.tidemark.protocol.GroupRequest.RemoveMember;
 import io.tidemark.protocol.GroupRequest.SyncGroup;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Joined;
@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 class ClassicGroupTest {
   private static final int SESSION_MS = 10_000;
   private static final int REBALANCE_MS = 15_000;
-  private static final String A = MemberIds.opaque(new UUID(0, 1), null);
-  private static final String B = MemberIds.opaque(new UUID(0, 2), "b");
-  private static final String C = MemberIds.opaque(new UUID(0, 3), null);
+  private static final String A = MemberIds.classic("worker", new UUID(0, 1), null);
+  private static final String B = MemberIds.classic("worker", new UUID(0, 2), "b");
+  private static final String C = MemberIds.classic("worker", new UUID(0, 3), null);
 
   private final CoordinatorFixture coordinator = CoordinatorFixture.of(1);
 
@@ -138,12 +138,12 @@ class ClassicGroupTest {
   @Test
   void a_static_member_restarts_without_a_rebalance_and_fences_its_predecessor() {
     stabilize();
-    String restarted = MemberIds.opaque(new UUID(0, 4), "b");
+    String restarted = MemberIds.classic("worker", new UUID(0, 4), "b");
     join(restarted, true, "old");
     coordinator.failOver(2);
     assertEquals(new Synced(ErrorCode.NONE, bytes("right")), reply(sync(restarted, 2)));
     assertEquals(ErrorCode.FENCED_INSTANCE_ID, commit(B, 2));
-    assertEquals(ErrorCode.FENCED_INSTANCE_ID, coordinator.ask(new Leave(GROUP, B)).error());
+    assertEquals(ErrorCode.FENCED_INSTANCE_ID, coordinator.ask(new RemoveMember(GROUP, B)).error());
     assertEquals(ErrorCode.NONE, beat(A, 2));
   }
 
@@ -152,8 +152,8 @@ class ClassicGroupTest {
     stabilize();
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, reply(join(C, true, "new")).error());
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, coordinator.join("native").error());
-    coordinator.ask(new Leave(GROUP, A));
-    coordinator.ask(new Leave(GROUP, MemberIds.ofInstance("b")));
+    coordinator.ask(new RemoveMember(GROUP, A));
+    coordinator.ask(new RemoveMember(GROUP, MemberIds.ofInstance("b")));
     assertEquals(ErrorCode.NONE, coordinator.join("native").error());
     coordinator.failOver(2);
     assertEquals(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, reply(join(C, true, "old")).error());

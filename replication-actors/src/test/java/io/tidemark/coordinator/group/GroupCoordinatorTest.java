@@ -404,7 +404,9 @@ class GroupCoordinatorTest {
 
   @Test
   void invalid_requests_are_rejected_with_the_allowed_values() {
-    assertEquals(ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("")).error());
+    assertEquals(ErrorCode.INVALID_GROUP_ID, coordinator.ask(commitAlone("", 1)).error());
+    assertEquals(
+        ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("x".repeat(32_768))).error());
     assertEquals(
         ErrorCode.INVALID_REQUEST,
         coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10)).error());

@@ -77,7 +77,12 @@ final class GroupLog {
     while (committed < to) {
       StoredRecord<GroupRecord> next = records.get((int) (committed - start));
       committed++;
-      sim.ghost.committed(next);
+      // Records of coordinators that had lost their leadership do not count.
+      if (next.record().epoch() == next.batchEpoch()) {
+        sim.committed.accept(next.record());
+      } else {
+        sim.count("record-of-older-epoch");
+      }
     }
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.coordinator.group;
 import static io.tidemark.coordinator.group.GroupSimulation.check;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.coordinator.group.GroupRecord.GroupChanged;
 import io.tidemark.coordinator.group.GroupRecord.GroupExpired;
 import io.tidemark.coordinator.group.GroupRecord.GroupIdle;
@@ -68,22 +67,16 @@ final class GroupOracle {
         .computeIfAbsent(epoch, key -> new BitSet());
   }
 
-  /**
-   * Of the log, in its order; those of coordinators that had lost their leadership do not count.
-   */
-  void committed(StoredRecord<GroupRecord> stored) {
-    if (stored.record().epoch() != stored.batchEpoch()) {
-      sim.count("record-of-older-epoch");
+  /** A record of the log, in its order. */
+  void committed(GroupRecord record) {
+    if (!isOfGroup(record)) {
       return;
     }
-    if (!isOfGroup(stored.record())) {
-      return;
-    }
-    if (stored.record() instanceof GroupChanged changed) {
+    if (record instanceof GroupChanged changed) {
       groupChanged(changed);
-    } else if (stored.record() instanceof OffsetsCommitted commit) {
+    } else if (record instanceof OffsetsCommitted commit) {
       commit.offsets().forEach(this::offsetCommitted);
-    } else if (stored.record() instanceof GroupExpired) {
+    } else if (record instanceof GroupExpired) {
       sim.count("expired");
       check(members.isEmpty(), "the group was forgotten, and had %s", members);
       offsets.clear();

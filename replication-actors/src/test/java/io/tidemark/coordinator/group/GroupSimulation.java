@@ -12,6 +12,8 @@ import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,9 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -33,7 +38,9 @@ public final class GroupSimulation {
   static final UUID TOPIC_ID = new UUID(7, 7);
   private static final int SESSION_MS = 3_000;
   static final int RETENTION_MS = 2_000;
-  private static final int BROKERS = 3;
+  static final int BROKERS = 3;
+  static final PartitionId LOG = new PartitionId(new UUID(9, 9), 0);
+  private static final int STEPS = 2_000;
 
   /** A mistake that is built in, to see that it is found. */
   public enum Mutant {
@@ -42,7 +49,17 @@ public final class GroupSimulation {
     ASSIGN_BEFORE_REVOKE,
     COORDINATOR_ANSWERS_WHILE_LOADING,
     CUT_OFF_AFTER_THE_LIST,
-    HIGHER_OFFSET_WINS
+    HIGHER_OFFSET_WINS,
+    // From here on they concern Kafka's members.
+    MOVE_FORGETS_KAFKA_MEMBERS,
+    EXPIRED_MEMBER_KEEPS_ITS_ID,
+    MEMBER_EPOCH_IGNORED,
+    BROKER_REMEMBERS_INSTANCE,
+    COMMIT_RETRIED_OUT_OF_ORDER;
+
+    private boolean concernsKafka() {
+      return compareTo(MOVE_FORGETS_KAFKA_MEMBERS) >= 0;
+    }
   }
 
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
@@ -65,14 +82,10 @@ public final class GroupSimulation {
       this.broker = broker;
       this.core =
           GroupCoordinator.create(
-              new PartitionId(new UUID(9, 9), 0),
+              LOG,
               epoch,
               new GroupSettings(
-                  60,
-                  50,
-                  1 << 16,
-                  new CoordinatorSettings(100, 1 << 10, 6_000, 100),
-                  RETENTION_MS));
+                  60, 50, 1 << 16, new CoordinatorSettings(100, 1 << 10, 6_000, 100), retentionMs));
       core.topicsChanged(topics());
       perform(core.start());
       tick();
@@ -114,6 +127,10 @@ public final class GroupSimulation {
           after(random.nextInt(30) * MS, () -> read(read.offset()));
         } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
           asked.remove(reply.token()).accept(reply.response());
+        } else if (effect instanceof CoordinatorEffect.Ask<GroupResponse, GroupRecord> ask) {
+          Response response = transactionCoordinator.apply(ask.request());
+          after(
+              delay(), () -> perform(gone ? List.of() : core.answered(ask.requestId(), response)));
         } else if (effect
             instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
           boolean late = mutant == Mutant.CUT_OFF_AFTER_THE_LIST;
@@ -131,7 +148,11 @@ public final class GroupSimulation {
         perform(core.read(List.of(), Long.MAX_VALUE, now));
         return;
       }
-      List<StoredRecord<GroupRecord>> records = log.read(offset, 1 + random.nextInt(20));
+      List<StoredRecord<GroupRecord>> records =
+          log.read(offset, 1 + random.nextInt(20)).stream()
+              .map(
+                  it -> new StoredRecord<>(it.offset(), it.batchEpoch(), loaded.apply(it.record())))
+              .toList();
       long next = records.isEmpty() ? offset : records.get(records.size() - 1).offset() + 1;
       count("loaded");
       perform(core.read(records, next, now));
@@ -177,7 +198,23 @@ public final class GroupSimulation {
   private final GroupBacklog backlog;
   private boolean healed;
 
-  public GroupSimulation(long seed, Mutant mutant, Map<String, Long> coverage) {
+  // A simulation of Kafka's members replaces these.
+  long retentionMs = RETENTION_MS;
+  Consumer<GroupRecord> committed = ghost::committed;
+  UnaryOperator<GroupRecord> loaded = UnaryOperator.identity();
+  Function<Request<?>, Response> transactionCoordinator;
+
+  /** Runs a group of native members, and then one with Kafka's members. */
+  public static void run(long seed, Mutant mutant, Map<String, Long> coverage) {
+    if (!mutant.concernsKafka()) {
+      new GroupSimulation(seed, mutant, coverage).run();
+    }
+    if (mutant == Mutant.NONE || mutant.concernsKafka()) {
+      new KafkaGroupSimulation(seed, mutant, coverage).run();
+    }
+  }
+
+  GroupSimulation(long seed, Mutant mutant, Map<String, Long> coverage) {
     this.random = new SplittableRandom(seed);
     this.mutant = mutant;
     this.coverage = coverage;
@@ -220,21 +257,26 @@ public final class GroupSimulation {
   }
 
   private void transmit(Runnable delivery) {
+    after(delay(), delivery);
+  }
+
+  /** How long a message takes. */
+  long delay() {
     long delay = MS + random.nextInt(20) * MS;
     if (random.nextDouble() < late) {
       count("message-late");
       delay += random.nextInt(random.nextBoolean() ? 400 : 5_000) * MS;
     }
-    after(delay, delivery);
+    return delay;
   }
 
-  public void run(int steps) {
+  private void run() {
     failOver(1);
     addMember();
     addMember();
     plan();
     backlog.start();
-    for (int i = 0; i < steps; i++) {
+    for (int i = 0; i < STEPS; i++) {
       step();
     }
     heal();
@@ -245,7 +287,7 @@ public final class GroupSimulation {
     }
   }
 
-  private void step() {
+  void step() {
     Event event = events.poll();
     now = event.at();
     event.action().run();
@@ -291,13 +333,7 @@ public final class GroupSimulation {
           one.leave();
         }
       }
-      case 8 -> {
-        if (partitions < 8) {
-          count("partition-added");
-          partitions++;
-          coordinators.values().forEach(Leader::topicsChanged);
-        }
-      }
+      case 8 -> addPartition();
       case 9 -> {
         count("unclean-election");
         topic.electUncleanly(
@@ -308,13 +344,27 @@ public final class GroupSimulation {
     }
   }
 
+  void addPartition() {
+    if (partitions < 8) {
+      count("partition-added");
+      partitions++;
+      coordinators.values().forEach(Leader::topicsChanged);
+    }
+  }
+
+  /** The coordinator of the newest epoch; null before it has started. */
+  Leader current() {
+    Leader found = coordinators.get(leader);
+    return found != null && found.core.epoch() == epoch ? found : null;
+  }
+
   private void addMember() {
     String id = "m" + nextMember++;
     members.put(id, new SimulatedMember(this, id, SESSION_MS));
   }
 
   /** The old leader does not learn of it at once, if it lives. */
-  private void failOver(int broker) {
+  void failOver(int broker) {
     count("fail-over");
     Leader old = coordinators.get(leader);
     leader = broker;

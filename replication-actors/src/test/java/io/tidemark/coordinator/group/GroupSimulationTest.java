@@ -21,12 +21,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class GroupSimulationTest {
   private static final long FIRST_SEED = Long.getLong("tidemark.group.seed", 1);
   private static final int RUNS = Integer.getInteger("tidemark.group.runs", 150);
-  private static final int STEPS = 2_000;
   private static final int RUNS_OF_MUTANTS = 500;
 
   private static void run(long seed, Mutant mutant, Map<String, Long> coverage) {
     try {
-      new GroupSimulation(seed, mutant, coverage).run(STEPS);
+      GroupSimulation.run(seed, mutant, coverage);
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError("-Dtidemark.group.seed=" + seed + " with " + mutant + ": " + e, e);
     }
@@ -65,7 +64,21 @@ class GroupSimulationTest {
                 "CommitOffsets-NONE",
                 "CommitOffsets-ILLEGAL_GENERATION",
                 "CommitOffsets-UNKNOWN_MEMBER_ID",
-                "Leave-NONE")
+                "Leave-NONE",
+                "became-mixed",
+                "no-longer-mixed",
+                "static-restart",
+                "static-twice",
+                "moved-at-rest",
+                "transaction-committed",
+                "transaction-aborted",
+                "expelled-UNKNOWN_MEMBER_ID",
+                "expelled-FENCED_INSTANCE_ID",
+                "CommitInTransaction-ILLEGAL_GENERATION",
+                "CommitInTransaction-UNKNOWN_MEMBER_ID",
+                "ConsumerHeartbeat-UNRELEASED_INSTANCE_ID",
+                "SyncGroup-REBALANCE_IN_PROGRESS",
+                "RemoveMember-NONE")
             .stream()
             .filter(name -> !coverage.containsKey(name))
             .toList();
@@ -86,7 +99,7 @@ class GroupSimulationTest {
     boolean found = false;
     for (long seed = 1; seed <= RUNS_OF_MUTANTS && !found; seed++) {
       try {
-        new GroupSimulation(seed, mutant, new TreeMap<>()).run(STEPS);
+        GroupSimulation.run(seed, mutant, new TreeMap<>());
       } catch (AssertionError e) {
         found = true;
       }

@@ -31,11 +31,12 @@ class PartitionAssignorTest {
   void only_as_many_partitions_move_as_a_newcomer_gets() {
     Map<String, TopicPartitions> topics = Map.of("orders", new TopicPartitions(ORDERS, 9));
     Map<String, List<String>> two = Map.of("a", List.of("orders"), "b", List.of("orders"));
-    Map<PartitionId, String> before = owners(PartitionAssignor.assign(two, topics, Map.of()));
+    Map<PartitionId, String> before =
+        owners(PartitionAssignor.assign(two, topics, Map.of(), false));
     Map<String, List<String>> three = new HashMap<>(two);
     three.put("c", List.of("orders"));
 
-    Map<String, Set<PartitionId>> after = PartitionAssignor.assign(three, topics, before);
+    Map<String, Set<PartitionId>> after = PartitionAssignor.assign(three, topics, before, false);
 
     after.forEach((member, partitions) -> assertEquals(3, partitions.size(), member));
     long moved =
@@ -60,7 +61,7 @@ class PartitionAssignorTest {
       }
 
       Map<String, Set<PartitionId>> assignment =
-          PartitionAssignor.assign(members, topics, Map.of());
+          PartitionAssignor.assign(members, topics, Map.of(), false);
 
       Map<PartitionId, String> owners = owners(assignment);
       String what = "seed " + seed + ": " + assignment;
@@ -79,7 +80,26 @@ class PartitionAssignorTest {
         }
       }
       assertEquals(subscribedTopics, owners.size(), what);
-      assertEquals(assignment, PartitionAssignor.assign(members, topics, owners), what);
+      assertEquals(assignment, PartitionAssignor.assign(members, topics, owners, false), what);
+    }
+  }
+
+  @Test
+  void equal_numbers_of_equal_topics_stay_together_while_members_come() {
+    Map<String, TopicPartitions> topics =
+        Map.of("orders", new TopicPartitions(ORDERS, 12), "bills", new TopicPartitions(BILLS, 12));
+    Map<String, List<String>> members = new HashMap<>();
+    Map<PartitionId, String> owners = Map.of();
+    for (int count = 1; count <= 4; count++) {
+      members.put("m" + count, List.of("orders", "bills"));
+      var assignment = PartitionAssignor.assign(members, topics, owners, true);
+      owners = owners(assignment);
+
+      for (int i = 0; i < 12; i++) {
+        assertEquals(owners.get(new PartitionId(ORDERS, i)), owners.get(new PartitionId(BILLS, i)));
+      }
+      assertEquals(24 / count, assignment.get("m" + count).size());
+      assertEquals(assignment, PartitionAssignor.assign(members, topics, owners, true));
     }
   }
 }
