@@ -57,6 +57,7 @@ enum Mutant {
   PRODUCERS_FORGOTTEN(CompactionMutants.ProducersForgotten::new, Profile.COMPACTION),
   EPOCHS_MERGED(CompactionMutants.EpochsMerged::new, Profile.COMPACTION),
   ONE_ROUND_ONLY(CompactionMutants.OneRoundOnly::new, Profile.COMPACTION),
+  HALF_COPY_KEPT(CompactionMutants.HalfCopyKept::new, Profile.COMPACTION),
   TRUNCATION_KEEPS_CLEANED(CompactionMutants.TruncationKeepsCleaned::new, Profile.COMPACTION),
   LEASE_FROM_ANSWER(LeaseMutants.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMutants.Unconfirmed::new, Profile.LEASES),
