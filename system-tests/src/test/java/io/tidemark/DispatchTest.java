@@ -92,7 +92,7 @@ class DispatchTest {
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
-              "LeaderEpochStarted LogTruncated VoteRecorded VotersRecorded"),
+              "CleaningStarted LeaderEpochStarted LogTruncated VoteRecorded VotersRecorded"),
           new Exemption(
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",

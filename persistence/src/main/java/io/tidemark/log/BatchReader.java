@@ -24,7 +24,7 @@ public final class BatchReader {
   /** Skipping this many bytes takes less time than a search for a better start. */
   private static final long SKIPPED_BYTES = 1 << 20;
 
-  /** A search by time reads this many bytes at once. */
+  /** A search by time reads this many bytes in each step. */
   private static final int SEARCH_BYTES = 256 << 10;
 
   /**

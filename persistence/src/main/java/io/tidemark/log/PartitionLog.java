@@ -269,7 +269,8 @@ public final class PartitionLog
     }
 
     if (event instanceof LogStartAdvanced
-        || event instanceof LogEvent.OfCleaner
+        || event instanceof LogEvent.BatchesCleaned
+        || event instanceof LogEvent.CleaningStopped
         || event instanceof LogRestarted
         || event instanceof SnapshotTaken
         || event instanceof SnapshotInstalled) {

@@ -15,7 +15,7 @@ import io.tidemark.replication.Step;
 import java.util.UUID;
 
 /**
- * Drives one pass of the {@link Cleaner}: it begins the pass in the log, asks for one step at a
+ * Drives one pass of the {@link Cleaner}. It begins the pass in the log, asks for one step at a
  * time, and writes the resulting events between the replica's own.
  *
  * <p>Invariant: at most one step or one event is outstanding.
@@ -25,6 +25,9 @@ final class CleaningPass {
   private static final long SETTLE_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
 
   private static final long PAUSE_MAX_NANOS = 1_000 * ReplicaSettings.NANOS_PER_MS;
+
+  /** A read that hangs must not keep the node's other partitions from being cleaned. */
+  private static final long STEP_MAX_SECONDS = 120;
 
   private enum Phase {
     STARTING,
@@ -136,23 +139,32 @@ final class CleaningPass {
           new Cleaner(
               new PassPlan(log, stable, highWatermark, schedule.retained(at, limit), salt), sizes);
       work(step);
+    } else if (cleaner != null && highWatermark < cleaner.plan().highWatermark()) {
+      // This replica could become a leader whose high watermark is below its cleaned one.
+      outcome = new Outcome.Obsolete();
     } else if (phase == Phase.PAUSING && step.now() >= deadline) {
       work(step);
+    } else if (phase == Phase.WORKING && step.now() >= deadline) {
+      outcome =
+          new Outcome.Failed("a read of the log has not ended after " + STEP_MAX_SECONDS + " s");
     }
   }
 
   private void work(Step step) {
     phase = Phase.WORKING;
-    deadline = Long.MAX_VALUE;
+    deadline = step.now() + STEP_MAX_SECONDS * 1_000 * ReplicaSettings.NANOS_PER_MS;
     stepBegan = step.now();
     step.add(new ReplicaEffect.Clean(cleaner));
   }
 
-  /** Ignores the late result of an earlier pass. */
+  /** Returns whether a step is outstanding. */
+  boolean isWorking() {
+    return phase == Phase.WORKING;
+  }
+
   void cleaned(ReplicaInput.Cleaned result, Step step) {
-    if (result.cleaner() != cleaner) {
-      return;
-    }
+    phase = Phase.PAUSING;
+    deadline = Long.MAX_VALUE;
     if (result.failure() != null) {
       outcome = new Outcome.Failed("%.500s".formatted(result.failure()));
     } else if (result.progress() instanceof Marked found) {

@@ -9,12 +9,14 @@ import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.replica.CleaningPass.Outcome;
 import io.tidemark.replica.CompactionSchedule.Moment;
 import io.tidemark.replication.CleanerTurn;
+import io.tidemark.replication.FollowerProgress;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -41,6 +43,8 @@ final class Compaction {
   /** The tokens of the requests that wait for a pass. */
   private final Deque<Long> waiting = new ArrayDeque<>();
 
+  private final CatchUpWatch catchUps = new CatchUpWatch();
+
   private PartitionView view;
   private long highWatermark;
 
@@ -52,6 +56,10 @@ final class Compaction {
 
   private CleaningPass pass;
   private boolean passIsRequested;
+
+  /** No pass starts while a step of a dropped one is outstanding, so only one thread can hang. */
+  private boolean awaitsStep;
+
   private long nextCheckNanos;
   private long checkedBytes;
 
@@ -145,12 +153,17 @@ final class Compaction {
     nextCheckNanos = step.now();
   }
 
-  void check(ReplicaInput.CheckCompaction check, Step step) {
+  /**
+   * @param followers empty unless this replica leads
+   */
+  void check(
+      ReplicaInput.CheckCompaction check, Map<Integer, FollowerProgress> followers, Step step) {
     if (schedule == null) {
       return;
     }
     clockDifference = check.wallClockMs() - step.now() / MS;
     Moment at = moment(step);
+    catchUps.look(followers, view.state().isr(), at.now());
     boolean due =
         pass != null || !waiting.isEmpty() || status.failure() != null || schedule.isDue(at);
     dueSince = due ? Math.min(dueSince, at.now()) : NOT_DUE;
@@ -178,6 +191,9 @@ final class Compaction {
       fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, reason, step);
       return reason;
     }
+    if (awaitsStep) {
+      return "a read of the last pass has not ended";
+    }
     if (!waiting.isEmpty()) {
       return null;
     }
@@ -188,7 +204,9 @@ final class Compaction {
     boolean inSync = view.state().isr().containsAll(view.state().replicas());
     boolean needsSpace = disk.nearlyFull() || disk.freeBytes() < 2 * at.log().liveBytes();
     boolean mayWait =
-        !needsSpace && !schedule.isUrgent(at) && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+        !needsSpace
+            && (!schedule.isUrgent(at) || catchUps.isAnyAdvancing(at.now()))
+            && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
     return !inSync && mayWait ? "a replica is out of sync" : null;
   }
 
@@ -206,6 +224,7 @@ final class Compaction {
   }
 
   void cleaned(ReplicaInput.Cleaned result, Step step) {
+    awaitsStep = false;
     if (pass != null && pass.outcome() == null) {
       pass.cleaned(result, step);
     }
@@ -298,6 +317,7 @@ final class Compaction {
 
   /** Drops the running pass, and lets other replicas of the node clean. */
   void releaseTurn() {
+    awaitsStep |= pass != null && pass.isWorking();
     pass = null;
     turn.leave(this);
   }

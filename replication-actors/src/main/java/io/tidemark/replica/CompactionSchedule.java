@@ -91,7 +91,7 @@ final class CompactionSchedule {
         || tombstonesAreDue(at);
   }
 
-  /** Returns whether a pass must not wait for replicas that are out of sync. */
+  /** Returns whether a pass must not wait for replicas that are down. */
   boolean isUrgent(Moment at) {
     if (!settings.hasMaxLag() || at.now() - markedAt < periodMs()) {
       return false;

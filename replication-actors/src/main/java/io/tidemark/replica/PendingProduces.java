@@ -209,10 +209,9 @@ final class PendingProduces {
   void persisted(LogEvent event) {
     if (event instanceof BatchesAppended appended) {
       pendingBytes -= appended.batches().remaining();
-    } else if (event instanceof LogEvent.LogStartAdvanced advanced) {
-      producers = producers.truncateFromStart(advanced.startOffset());
-    } else if (event instanceof LogEvent.BatchesCleaned) {
-      producers = producers.truncateFromStart(writer.log().cleaning().end());
+    } else {
+      LogState log = writer.log();
+      producers = producers.truncateFromStart(Math.max(log.startOffset(), log.cleaning().end()));
     }
   }
 

@@ -22,6 +22,7 @@ import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.replication.Throttle;
 import java.util.List;
+import java.util.Map;
 
 /**
  * One replica of a partition. It leads or follows according to the metadata, always with the same
@@ -87,7 +88,8 @@ public class ReplicaCore {
       }
     } else if (input instanceof ReplicaInput.CheckCompaction check) {
       if (mayCompact()) {
-        compaction.check(check, step);
+        compaction.check(
+            check, leading() == null ? Map.of() : leading().leader().followers(), step);
       }
     } else if (input instanceof ReplicaInput.Cleaned cleaned) {
       compaction.cleaned(cleaned, step);

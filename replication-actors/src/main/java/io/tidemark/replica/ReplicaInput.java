@@ -3,7 +3,6 @@ package io.tidemark.replica;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogState;
-import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
@@ -70,8 +69,7 @@ public sealed interface ReplicaInput {
    * @param progress null if the step failed
    * @param failure why it failed; otherwise null
    */
-  record Cleaned(Cleaner cleaner, CleanerProgress progress, String failure, Disk disk)
-      implements ReplicaInput {}
+  record Cleaned(CleanerProgress progress, String failure, Disk disk) implements ReplicaInput {}
 
   /**
    * From now on, records at or above this offset stay and replace nothing, because a reader on this

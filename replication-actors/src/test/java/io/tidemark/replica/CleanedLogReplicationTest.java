@@ -10,7 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.replication.ReplicaScenario;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -238,5 +241,53 @@ class CleanedLogReplicationTest {
     assertEquals(ErrorCode.NONE, scenario.compacted(token).error());
     assertEquals("1:a=2", partition.records(B));
     assertEquals("0:a=1 1:a=2", partition.records(A));
+  }
+
+  @Test
+  void a_pass_ends_when_the_high_watermark_goes_back_so_no_leader_is_below_its_cleaned_one() {
+    partition.store(B, 0, builder("a=1").build(0, -1), builder("a=2").build(0, -1));
+    scenario.isolate(A);
+    scenario.cleanersHold = true;
+    scenario.elect(A, 1, A, B);
+    scenario.compact(B);
+    partition.runUntil(() -> scenario.replica(B).cleaning != null);
+    scenario.replica(A).isolated = false;
+    partition.scenario.pass(3_000);
+    long fetch = ((ReplicaInput.Asked) scenario.intercept(it -> it.from() == B).input()).token();
+    scenario.answered(A, fetch, FetchResponse.of(0, 0, A, 1));
+    scenario.deliver(scenario.intercept(it -> it.to() == B));
+    scenario.isolate(A);
+    assertEquals(0, scenario.replica(B).highWatermark());
+
+    scenario.elect(B, 2, A, B);
+    scenario.cleanersHold = false;
+    scenario.settle();
+
+    assertEquals(0, partition.log(B).cleaning().highWatermark());
+  }
+
+  @Test
+  void a_copy_that_takes_longer_than_the_maximum_lag_still_ends() {
+    copyHalf();
+    scenario
+        .ruledBy(CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 200), 1 << 20, false))
+        .sendViews();
+    scenario.holdDisks();
+
+    for (int writes = 0; scenario.state().isr().size() < 2; writes++) {
+      assertTrue(writes < 100, "the copy never ends");
+      scenario.produce(A, Acks.LEADER, builder("k0=" + writes).build(0, -1));
+      for (int i = 0; i < 3; i++) {
+        scenario.pass(30);
+        scenario.pump();
+        while (scenario.replica(A).disk.isWriting()) {
+          scenario.persisted(A);
+          scenario.pump();
+        }
+        if (scenario.replica(B).disk.isWriting()) {
+          scenario.persisted(B);
+        }
+      }
+    }
   }
 }

@@ -221,6 +221,28 @@ class CompactionScheduleTest {
   }
 
   @Test
+  void a_read_that_hangs_fails_the_pass_and_no_other_one_starts_until_it_returns() {
+    partition.write("a=1", "a=2");
+    partition.scenario.cleanersHold = true;
+    long token = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+
+    partition.pass(3 * MINUTE);
+    partition.pass(3 * MINUTE);
+    assertEquals(
+        "a read of the log has not ended after 120 s",
+        partition.scenario.compacted(token).message());
+    assertNull(partition.log(1).cleaning().running());
+    assertEquals(0, partition.scenario.replica(1).throttle.cleaning().await(this));
+    partition.scenario.replica(1).throttle.cleaning().leave(this);
+    partition.scenario.cleanersHold = false;
+    partition.scenario.pump();
+    partition.pass(MINUTE);
+
+    assertEquals("1:a=2", partition.records(1));
+  }
+
+  @Test
   void a_pass_pauses_for_as_long_as_its_last_step_took() {
     partition.write("a=1");
     partition.scenario.cleanersHold = true;

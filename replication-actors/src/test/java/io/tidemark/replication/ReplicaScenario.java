@@ -296,7 +296,7 @@ public final class ReplicaScenario {
     return new ReplicaInput.Asked(token, request, internal, ScenarioBatches.TIMESTAMP);
   }
 
-  private void answered(int from, long token, ReplicaResponse response) {
+  public void answered(int from, long token, ReplicaResponse response) {
     Requester caller = pendingRequests.remove(token);
     if (caller == null) {
       answers.put(token, response);
@@ -361,7 +361,7 @@ public final class ReplicaScenario {
         (from, limit, bytes) -> replica.disk.read(cleaner.plan().log(), from, limit, bytes);
     CleanerProgress progress =
         replica.cleanerFailure == null ? cleaner.step(source, wallClockMs()) : null;
-    input(id, new ReplicaInput.Cleaned(cleaner, progress, replica.cleanerFailure, replica.space));
+    input(id, new ReplicaInput.Cleaned(progress, replica.cleanerFailure, replica.space));
   }
 
   public long wallClockMs() {

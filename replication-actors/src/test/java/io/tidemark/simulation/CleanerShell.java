@@ -70,14 +70,13 @@ final class CleanerShell {
     LogState read = cleaner.plan().log();
     try {
       BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
-      return new ReplicaInput.Cleaned(
-          cleaner, sim.rules.clean(cleaner, source, sim.now / MS), null, disk());
+      return new ReplicaInput.Cleaned(sim.rules.clean(cleaner, source, sim.now / MS), null, disk());
     } catch (IllegalStateException e) {
       Cleaning.Running pass = replica.log.state().cleaning().running();
       if (pass != null && pass.began() == read.cleaning().running().began()) {
         throw new Violation("24", "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
       }
-      return new ReplicaInput.Cleaned(cleaner, null, e.getMessage(), disk());
+      return new ReplicaInput.Cleaned(null, e.getMessage(), disk());
     }
   }
 }

@@ -200,6 +200,10 @@ class SimulationTest {
           Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 106L),
           Map.entry(Mutant.MARKER_NUMBER_IGNORED, 48L),
           Map.entry(Mutant.OLDER_TRANSACTION_JOINED, 61L),
+          Map.entry(Mutant.HALF_COPY_KEPT, 18L),
+          Map.entry(Mutant.TRUNCATION_KEEPS_CLEANED, 18L),
+          Map.entry(Mutant.PASS_SURVIVES_TRUNCATION, 22L),
+          Map.entry(Mutant.PASSES_MIXED, 29L),
           Map.entry(Mutant.LEASE_FROM_ANSWER, 20L));
 
   /** Null when there is none. */

@@ -16,7 +16,6 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
-import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchRequest;
@@ -90,7 +89,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
-  private record CleanerStepped(Cleaner cleaner, CleanerProgress progress, Throwable failure)
+  private record CleanerStepped(CleanerProgress progress, Throwable failure)
       implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   /**
@@ -272,7 +271,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     if (LogDamage.isIn(step.failure())) {
       node.broker().tell(new DamageFound(partition, failure));
     }
-    return run(new ReplicaInput.Cleaned(step.cleaner(), step.progress(), failure, log.disk()));
+    return run(new ReplicaInput.Cleaned(step.progress(), failure, log.disk()));
   }
 
   private Behavior<ReplicaMessage> onLocate(ReplicaMessage.Locate locate) {
@@ -450,10 +449,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       getContext().getSelf().tell(new CheckCompaction());
     } else if (effect instanceof ReplicaEffect.Clean clean) {
-      getContext()
-          .pipeToSelf(
-              log.clean(clean.cleaner()),
-              (progress, failure) -> new CleanerStepped(clean.cleaner(), progress, failure));
+      getContext().pipeToSelf(log.clean(clean.cleaner()), CleanerStepped::new);
     } else if (effect instanceof ReplicaEffect.Report report) {
       report(report);
     } else if (effect instanceof ReplicaEffect.Answer answer) {
