@@ -113,6 +113,11 @@ public final class LogMender {
     return found;
   }
 
+  /** Returns whether compaction may have removed the range's first batch. Does not block. */
+  public boolean hasCleaned(String persistenceId, MissingRange range) {
+    return range.from() < latest.apply(persistenceId).cleaning().highWatermark();
+  }
+
   /** Size of all batches that {@link #supply} has returned. */
   public long suppliedBytes() {
     return supplied.sum();
@@ -120,8 +125,9 @@ public final class LogMender {
 
   /** Deletes those segments of a quarantined log whose records its replacement has on disk. */
   public void trimQuarantined(String persistenceId) throws IOException {
-    long copied = latest.apply(persistenceId).highWatermark();
-    if (copied > 0) {
+    LogState state = latest.apply(persistenceId);
+    long copied = state.highWatermark();
+    if (copied > 0 && !state.isHalfCopied()) {
       logs.log(persistenceId).settle();
       for (Path old : quarantine.journalsOf(FolderNames.encode(persistenceId))) {
         Salvage.deleteBelow(old, copied);

@@ -100,6 +100,9 @@ final class Mending implements AutoCloseable {
         return begin();
       }
       if (mended != null && !batches.isEmpty()) {
+        if (batches.get(0).baseOffset() < trail.nextOffset) {
+          return new MendProgress.Impossible("another replica has merged the lost batches");
+        }
         lost.add(batches);
         return copy();
       }
@@ -155,6 +158,11 @@ final class Mending implements AutoCloseable {
     if (last <= done) {
       return new MendProgress.Finished();
     }
+    long deleted = Math.max(base.deleted(), log.deleted());
+    if (first <= done && done > deleted || deleted > before.state.sequenceNr()) {
+      // The trail does not lead to this segment.
+      throw new IOException("files were deleted during the repair");
+    }
     if (!hasGap && expected > last && !segment.isFaulty()) {
       done = last;
       return isLast ? new MendProgress.Finished() : new MendProgress.Advanced();
@@ -200,7 +208,8 @@ final class Mending implements AutoCloseable {
         lost = lostEvents(mended.next(), last);
         if (lost == null) {
           return new MendProgress.Impossible(
-              "it is unknown which records its events %d to %d had".formatted(mended.next(), last));
+              "its events %d to %d had unknown or compacted records"
+                  .formatted(mended.next(), last));
         }
       }
     }
@@ -236,7 +245,8 @@ final class Mending implements AutoCloseable {
       long upTo = Math.min(last, known);
       return LostEvents.within(state, first, upTo, trail.nextOffset, firstBatchIn(upTo, known));
     }
-    return first == known + 1
+    // An older snapshot may need deleted events, until a lost event moves the start.
+    return first == known + 1 && state.firstLiveSequenceNr() > base.deleted()
         ? LostEvents.following(state, last, firstBatchIn(last, Long.MAX_VALUE))
         : null;
   }

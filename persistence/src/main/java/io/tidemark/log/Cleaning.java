@@ -4,6 +4,7 @@ import io.tidemark.log.LogEvent.BatchesCleaned;
 import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.record.RecordBatch;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * The cleaned part of a log, and the pass that writes its successor. Immutable.
@@ -58,6 +59,14 @@ public record Cleaning(
   long firstLiveSequenceNr() {
     long first = layout.index().isEmpty() ? Long.MAX_VALUE : layout.index().point(0).sequenceNr();
     return running == null ? first : Math.min(first, running.pinned());
+  }
+
+  /** Returns whether the cleaned part or the running pass has an event in this inclusive range. */
+  boolean needsEventIn(long first, long last) {
+    return LongStream.of(began, pass, running == null ? 0 : running.began())
+            .anyMatch(it -> first <= it && it <= last)
+        || layout.index().beginsSpanIn(first, last)
+        || running != null && running.written().index().beginsSpanIn(first, last);
   }
 
   Cleaning started(Running next) {

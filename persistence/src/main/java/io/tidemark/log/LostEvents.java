@@ -46,6 +46,7 @@ public final class LostEvents {
    *
    * @param before the offset after the last live batch before them; 0 when there is none
    * @param after the first readable live batch after them; null when there is none
+   * @return null when they had cleaned batches, because those differ between replicas
    */
   public static LostEvents within(
       LogState log, long first, long last, long before, RecordBatch after) {
@@ -55,18 +56,23 @@ public final class LostEvents {
     if (span < index.size()) {
       until = Math.min(until, index.point(span).offset());
     }
-    return new LostEvents(
-        index, log.epochs(), first, last, Math.max(before, log.startOffset()), until);
+    Cleaning cleaning = log.cleaning();
+    long from = Math.max(before, Math.max(log.startOffset(), cleaning.end()));
+    return cleaning.needsEventIn(first, last) || from < Math.min(until, cleaning.highWatermark())
+        ? null
+        : new LostEvents(index, log.epochs(), first, last, from, until);
   }
 
   /**
    * Events that directly follow the state. Only their neighbours tell what they were.
    *
    * @param after the first readable batch after them; null when there is none
-   * @return null when they may have truncated the log, or their offsets or epochs are unknown
+   * @return null when they may have truncated or cleaned the log, or their offsets or epochs are
+   *     unknown
    */
   public static LostEvents following(LogState log, long last, RecordBatch after) {
-    if (after == null || after.baseOffset() < log.endOffset()) {
+    boolean isCleaning = log.cleaning().running() != null || log.isHalfCopied();
+    if (after == null || after.baseOffset() < log.endOffset() || isCleaning) {
       return null;
     }
     long first = log.sequenceNr() + 1;

@@ -20,6 +20,8 @@ public record MissingRange(long from, long until, int epoch) {
         && batch.baseOffset() <= from
         && from < batch.nextOffset()
         && batch.nextOffset() <= until
+        // A cleaner has not removed any of its records.
+        && batch.recordCount() == batch.lastOffsetDelta() + 1
         && batch.checksumMatches();
   }
 

@@ -108,6 +108,11 @@ final class OffsetIndex {
     return BinarySearch.first(points, point -> point.sequenceNr() > sequenceNr);
   }
 
+  /** Returns whether a span begins with an event in this inclusive range. */
+  boolean beginsSpanIn(long firstSequenceNr, long lastSequenceNr) {
+    return firstAfterEvent(firstSequenceNr - 1) < firstAfterEvent(lastSequenceNr);
+  }
+
   /** The span that contains an offset; −1 when the log begins after it. */
   int indexOf(long offset) {
     return BinarySearch.first(points, point -> point.offset() > offset) - 1;

@@ -128,10 +128,12 @@ public sealed interface BrokerMessage {
    * @param brokerId the sender
    * @param from as in the request
    * @param batches the first batches of the range; empty when the sender has no intact copy
+   * @param cleaned whether the sender's compaction may have removed the first batch
    */
   @ControlMessage.Name("range-fetched")
   @SuppressWarnings("ArrayRecordComponent")
-  record RangeFetched(PartitionId partition, int brokerId, long from, byte[] batches)
+  record RangeFetched(
+      PartitionId partition, int brokerId, long from, byte[] batches, boolean cleaned)
       implements BrokerMessage, ControlMessage {
     @Override
     public String toString() {

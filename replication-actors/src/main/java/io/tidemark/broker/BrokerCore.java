@@ -123,6 +123,7 @@ public class BrokerCore {
       LogRepairs.supply(request, image, out);
     } else if (input instanceof BrokerInput.ReplicaRemoved removed) {
       if (views.stopped(removed.partition())) {
+        repairs.removed(removed.partition(), out);
         out.add(new BrokerEffect.EraseLog(removed.partition()));
       }
     } else if (input instanceof BrokerInput.ReplicaErased erased) {

@@ -63,8 +63,10 @@ public sealed interface BrokerInput {
    * The answer to a {@link BrokerEffect.FetchRange}.
    *
    * @param from the first offset of the requested range
+   * @param cleaned whether that broker's compaction may have removed the first batch
    */
-  record RangeFetched(PartitionId partition, int brokerId, long from, ByteBuffer batches)
+  record RangeFetched(
+      PartitionId partition, int brokerId, long from, ByteBuffer batches, boolean cleaned)
       implements BrokerInput {}
 
   /** The replica's log was moved to the separate folder. */

@@ -37,6 +37,9 @@ final class LogRepairs {
   /** Keeps other messages between the brokers from waiting long behind an answer. */
   private static final int ANSWER_BYTES = 512 << 10;
 
+  private static final String REPLACED =
+      "cannot be mended, because %s. The broker replaces it as soon as another replica is in sync";
+
   private static final class Repair {
     private final MendAttempts attempts;
 
@@ -184,16 +187,19 @@ final class LogRepairs {
     if (step.progress() instanceof MendProgress.Impossible impossible) {
       repair.replaceable = true;
       repair.tolerated = false;
-      result =
-          "cannot be mended, because %s. The broker replaces it as soon as another replica is in sync"
-              .formatted(impossible.reason());
+      result = REPLACED.formatted(impossible.reason());
     } else if (step.progress() instanceof MendProgress.Failed failed) {
       result = "cannot be mended now: %s. The broker tries again".formatted(failed.reason());
     } else if (repair.attempts.hasSkipped()) {
       // A log that cannot be recovered may need records that were never committed, or are deleted.
-      repair.replaceable = repair.stopped && repair.attempts.leaderLacksSkipped();
-      repair.tolerated = !repair.stopped;
-      result = "lacks records that no replica has supplied. The broker keeps asking for them";
+      repair.replaceable =
+          repair.attempts.leaderCleanedSkipped()
+              || repair.stopped && repair.attempts.leaderLacksSkipped();
+      repair.tolerated = !repair.stopped && !repair.replaceable;
+      result =
+          repair.replaceable
+              ? REPLACED.formatted("no replica has the lost batches")
+              : "lacks records that no replica has supplied. The broker keeps asking for them";
     } else {
       damaged.remove(partition);
       if (repair.stopped) {
@@ -246,7 +252,7 @@ final class LogRepairs {
     quarantined.add(partition);
   }
 
-  /** The replica and its log were deleted. */
+  /** The replica is being deleted, so no further step may touch its log. */
   void removed(PartitionId partition, List<BrokerEffect> out) {
     damaged.remove(partition);
     unproven.remove(partition);

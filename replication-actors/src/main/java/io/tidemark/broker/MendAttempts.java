@@ -49,7 +49,11 @@ final class MendAttempts {
   private final Deque<Broker> sources = new ArrayDeque<>();
 
   private int lastSupplier = -1;
-  private boolean leaderRefused;
+
+  /** The leader's answer that it lacks the range; null when there is none. */
+  private BrokerInput.RangeFetched refusal;
+
+  private boolean leaderCleanedSkipped;
   private boolean skipped;
   private boolean leaderLacksSkipped;
 
@@ -72,10 +76,16 @@ final class MendAttempts {
     return leaderLacksSkipped;
   }
 
+  /** Returns whether it lacks the range because it has compacted it, so that its log is whole. */
+  boolean leaderCleanedSkipped() {
+    return leaderCleanedSkipped;
+  }
+
   void startIfDue(long now, List<BrokerEffect> out) {
     if (phase == Phase.PAUSED && now >= dueAt) {
       skipped = false;
       leaderLacksSkipped = false;
+      leaderCleanedSkipped = false;
       diskNanos = 0;
       mend(List.of(), now, out);
     }
@@ -97,7 +107,7 @@ final class MendAttempts {
       mend(List.of(), now, out);
     } else if (progress instanceof MendProgress.Lacks lacks) {
       range = lacks.range();
-      leaderRefused = false;
+      refusal = null;
       sources.clear();
       sources.addAll(sourcesIn(image));
       askNext(now, out);
@@ -126,7 +136,8 @@ final class MendAttempts {
   private void askNext(long now, List<BrokerEffect> out) {
     if (sources.isEmpty()) {
       skipped = true;
-      leaderLacksSkipped |= leaderRefused;
+      leaderLacksSkipped |= refusal != null;
+      leaderCleanedSkipped |= refusal != null && refusal.cleaned();
       mend(List.of(), now, out);
     } else {
       phase = Phase.FETCHING;
@@ -145,7 +156,9 @@ final class MendAttempts {
       lastSupplier = answer.brokerId();
       mend(batches, now, out);
     } else if (answer.brokerId() == sources.getFirst().id()) {
-      leaderRefused |= answer.brokerId() == leader && !answer.batches().hasRemaining();
+      if (answer.brokerId() == leader && !answer.batches().hasRemaining()) {
+        refusal = answer;
+      }
       sources.removeFirst();
       askNext(now, out);
     }

@@ -77,7 +77,8 @@ class LogRepairsTest {
 
   private void answer(int broker, ByteBuffer batches) {
     out.clear();
-    repairs.fetched(new BrokerInput.RangeFetched(ID, broker, RANGE.from(), batches), image, 0, out);
+    repairs.fetched(
+        new BrokerInput.RangeFetched(ID, broker, RANGE.from(), batches, false), image, 0, out);
   }
 
   private static ByteBuffer batch(long offset, int epoch) {
@@ -147,6 +148,19 @@ class LogRepairsTest {
     repairs.failed(ID);
 
     nobodyHasTheRange();
+
+    assertEquals(List.of(ID), repairs.step(image, 0, out));
+  }
+
+  @Test
+  void a_working_log_is_replaced_when_its_leader_has_compacted_the_lost_batches() {
+    repairs.found(ID);
+    attempt(0, new MendProgress.Lacks(RANGE));
+
+    repairs.fetched(
+        new BrokerInput.RangeFetched(ID, OTHER, RANGE.from(), NONE, true), image, 0, out);
+    answer(SELF, NONE);
+    mended(0, new MendProgress.Finished());
 
     assertEquals(List.of(ID), repairs.step(image, 0, out));
   }

@@ -76,7 +76,7 @@ final class RepairShell {
     }
     send(
         supply.to().id(),
-        new BrokerInput.RangeFetched(supply.partition(), node.id, range.from(), batches));
+        new BrokerInput.RangeFetched(supply.partition(), node.id, range.from(), batches, false));
   }
 
   private void send(int to, BrokerInput input) {

@@ -1,13 +1,30 @@
 package io.tidemark.testkit;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.PartitionReader;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.ReplicaDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.journal.segment.DamagedSegment;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -82,5 +99,50 @@ class LogRepairTest {
       TIDEMARK.awaitInSync("sales");
       numbers.assertAllThere();
     }
+  }
+
+  @Test
+  @Tag("long")
+  void a_leader_that_has_lost_the_cleaned_part_of_a_compacted_topic_copies_it() throws IOException {
+    TIDEMARK.createTopic(
+        "prices", 1, Map.of("cleanup-policy", "compact", "max.compaction.lag.ms", "2000"));
+    Producer<String, String> producer =
+        Producer.create(
+            ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));
+    for (String price : List.of("a1", "b1", "a2", "c1", "b2")) {
+      TestNodes.await(
+          producer.send(new ProducerRecord<>("prices", 0, price.substring(0, 1), price)));
+    }
+    TestNodes.await(producer.close());
+    awaitPrices();
+    int damaged = TIDEMARK.leader("prices", 0);
+    Path directory = FlippedBit.directoryOf(TIDEMARK, damaged);
+    UUID id = TestNodes.await(TIDEMARK.client().describeTopic("prices")).topicId();
+
+    for (Path file :
+        DamagedSegment.filesIn(directory.resolve("journal/" + id + "-0%40" + damaged))) {
+      Files.deleteIfExists(file);
+    }
+
+    TIDEMARK.awaitOtherLeader("prices", 0, damaged);
+    TIDEMARK.awaitInSync("prices");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> DurableFiles.list(directory.resolve("aside")).isEmpty());
+    PartitionReader copy = TestNodes.await(TIDEMARK.client().replicaReader("prices", 0, damaged));
+    List<Long> offsets = new ArrayList<>();
+    TestNodes.await(
+        copy.source(0, 5).runForeach(it -> offsets.add(it.offset()), TIDEMARK.system()));
+    copy.close();
+    assertTrue(offsets.containsAll(List.of(2L, 3L, 4L)), offsets::toString);
+    awaitPrices();
+  }
+
+  private static void awaitPrices() {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> TIDEMARK.read("prices", Deserializer.string(), IsolationLevel.READ_UNCOMMITTED),
+            List.of("a2", "c1", "b2")::equals);
   }
 }

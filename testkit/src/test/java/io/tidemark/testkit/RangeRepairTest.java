@@ -115,10 +115,17 @@ class RangeRepairTest {
 
   /** Reads all records from each replica, which finds the damage, until all are whole. */
   private void assertAllBecomeWhole(int records, List<Path> damaged) throws IOException {
-    for (int node : NODES) {
-      int[] next = {0};
-      await().atMost(PATIENCE).ignoreExceptions().until(() -> readsAll(node, next, records));
-    }
+    int[][] next = new int[NODES.size() + 1][1];
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> {
+              boolean all = true;
+              for (int node : NODES) {
+                all &= readsAll(node, next[node], records);
+              }
+              return all;
+            });
     await().atMost(PATIENCE).until(() -> damaged.stream().noneMatch(Files::exists));
     TIDEMARK.awaitInSync(topic);
     for (Path directory : directories.values()) {

@@ -74,6 +74,11 @@ final class ReplicaFiles implements LogDisk {
   }
 
   @Override
+  public boolean hasCleaned(PartitionId partition, MissingRange range) {
+    return storage.mender().hasCleaned(idOf(partition), range);
+  }
+
+  @Override
   public CompletionStage<Void> quarantine(PartitionId partition) {
     return changes.run(() -> storage.quarantineLog(idOf(partition)));
   }

@@ -381,7 +381,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
             answer.partition(),
             answer.brokerId(),
             answer.from(),
-            ByteBuffer.wrap(answer.batches())));
+            ByteBuffer.wrap(answer.batches()),
+            answer.cleaned()));
   }
 
   private void report(BrokerEffect.Report report) {

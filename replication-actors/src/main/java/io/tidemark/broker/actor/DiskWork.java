@@ -98,7 +98,11 @@ final class DiskWork {
                 brokers.tell(
                     supply.to().address(),
                     new BrokerMessage.RangeFetched(
-                        partition, self, supply.range().from(), batches));
+                        partition,
+                        self,
+                        supply.range().from(),
+                        batches,
+                        disk.hasCleaned(partition, supply.range())));
               } else {
                 LOG.warn(
                     "Cannot read {} of {} for broker {}, which asks again: {}",

@@ -16,6 +16,9 @@ public interface LogDisk {
   /** Reads the first intact batches of a range, also from a quarantined log; may find none. */
   CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes);
 
+  /** Returns whether compaction may have removed the range's first batch. Does not block. */
+  boolean hasCleaned(PartitionId partition, MissingRange range);
+
   /** Moves the log of a stopped replica to a separate folder; it then starts with an empty one. */
   CompletionStage<Void> quarantine(PartitionId partition);
 
