@@ -1,6 +1,8 @@
 package io.tidemark.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Sink;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -22,6 +25,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -102,6 +106,22 @@ class JavaClientTest {
 
     assertEquals(VALUES, readNatively(topic, VALUES.size()));
     assertEquals(VALUES, read(List.of(new TopicPartition(topic, 0)), VALUES.size()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
+  void a_compacted_topic_rejects_a_record_without_a_key(String compression) throws Exception {
+    String topic = "keyed-" + compression;
+    KIT.createTopic(topic, 1, Map.of("cleanup-policy", "compact"));
+    try (KafkaProducer<String, String> producer = producer("compression.type", compression)) {
+      Throwable failure =
+          assertThrows(
+                  ExecutionException.class, producer.send(new ProducerRecord<>(topic, "1"))::get)
+              .getCause();
+      assertInstanceOf(InvalidRecordException.class, failure);
+      assertTrue(failure.getMessage().matches(".*'" + topic + "'.*no key.*"), failure::getMessage);
+      assertEquals(0, producer.send(new ProducerRecord<>(topic, "key", "2")).get().offset());
+    }
   }
 
   @Test

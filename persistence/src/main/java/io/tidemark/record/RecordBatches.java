@@ -97,16 +97,17 @@ public final class RecordBatches {
    *     its checksum is right
    */
   public static List<RecordBatch> validateProduced(ByteBuffer batches, int maxRecordBatchBytes) {
-    return validateProduced(batches, maxRecordBatchBytes, bytes -> {});
+    return validateProduced(batches, maxRecordBatchBytes, false, bytes -> {});
   }
 
   /**
    * The same for a caller that limits its work.
    *
+   * @param needsKeys whether the topic is compacted
    * @param decompressed gets the size of each batch's records
    */
   public static List<RecordBatch> validateProduced(
-      ByteBuffer batches, int maxRecordBatchBytes, IntConsumer decompressed) {
+      ByteBuffer batches, int maxRecordBatchBytes, boolean needsKeys, IntConsumer decompressed) {
     List<RecordBatch> produced = list(batches);
     if (produced.isEmpty()) {
       throw new CorruptRecordException("the request has no batches");
@@ -125,7 +126,7 @@ public final class RecordBatches {
         RecordReader reader =
             plain.reader(maxDecompressedBytes(batch.sizeInBytes(), maxRecordBatchBytes));
         decompressed.accept(reader.bytes());
-        produced.set(i, plain.withCreateTime(checkProducedRecords(plain, reader)));
+        produced.set(i, plain.withCreateTime(checkProducedRecords(plain, reader, needsKeys)));
       } catch (CorruptRecordException e) {
         if (e.getCause() instanceof DecompressionLimitException limit) {
           throw new RecordTooLargeException(limit.getMessage());
@@ -167,7 +168,8 @@ public final class RecordBatches {
   }
 
   /** Returns the largest timestamp of the records. */
-  private static long checkProducedRecords(RecordBatch batch, RecordReader reader) {
+  private static long checkProducedRecords(
+      RecordBatch batch, RecordReader reader, boolean needsKeys) {
     long maxTimestamp = Long.MIN_VALUE;
     for (int expected = 0; reader.next(); expected++) {
       if (reader.offsetDelta() != expected) {
@@ -178,6 +180,11 @@ public final class RecordBatches {
         throw new RecordTooLargeException(
             "record %d has %d headers, but the limit is %d"
                 .formatted(expected, reader.headerCount(), RecordReader.MAX_HEADERS));
+      }
+      if (needsKeys && reader.key() == null) {
+        throw new CorruptRecordException(
+            "the topic is compacted, and record %d of the batch has no key; give each record a key"
+                .formatted(expected));
       }
       maxTimestamp = Math.max(maxTimestamp, reader.timestamp());
     }

@@ -26,7 +26,8 @@ public record ProduceCheck(
         return new ProduceCheck(null, ErrorCode.INVALID_REQUEST, reason, 0);
       }
       RecordBatch batch =
-          RecordBatches.validateProduced(batches, topic.maxBatchBytes(), it -> bytes[0] = it)
+          RecordBatches.validateProduced(
+                  batches, topic.maxBatchBytes(), topic.compaction() != null, it -> bytes[0] = it)
               .get(0);
       return new ProduceCheck(batch, ErrorCode.NONE, "", bytes[0]);
     } catch (RecordTooLargeException e) {

@@ -9,6 +9,7 @@ import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.kafka.common.TransactionCalls;
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
@@ -119,7 +120,8 @@ public final class ProduceRequests {
 
   private void produce(
       ProduceRequest request, Caller caller, ProduceResponseData response, Runnable done) {
-    Topics topics = new Topics(broker.image());
+    MetadataImage image = broker.image();
+    Topics topics = new Topics(image);
     List<Write> writes = new ArrayList<>();
     for (TopicProduceData topic : request.data().topicData()) {
       TopicProduceResponse answered =
@@ -158,6 +160,12 @@ public final class ProduceRequests {
                   transactionOf(request, write.batch())),
               written -> {
                 put(written, request.version(), write.response());
+                if (written.error() == ErrorCode.INVALID_RECORD) {
+                  // Kafka's producers show only this text.
+                  write
+                      .response()
+                      .setErrorMessage(image.nameOf(write.partition()) + ": " + written.message());
+                }
                 answers.answered();
               });
     }
