@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A committed record.
  *
  * @param nextOffset where to continue after this record. It is {@code offset + 1}, or higher if
- *     markers or aborted records follow in the same fetch (KIP-1094)
+ *     markers, aborted records or removed offsets follow in the same fetch (KIP-1094)
  * @param leaderEpoch the leader epoch in which the record was written
  * @param timestamp milliseconds since the epoch
  * @param key null for none

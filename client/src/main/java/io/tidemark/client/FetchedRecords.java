@@ -38,10 +38,9 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   private @Nullable RecordReader reader;
   private int leaderEpoch;
 
-  /** The offset after the current batch. */
-  private long batchEnd;
-
-  /** The offset after the markers and aborted batches that follow the current batch. */
+  /**
+   * The offset after the current batch, and after the batches without visible records behind it.
+   */
   private long hiddenEnd;
 
   /** Whether the reader is at a record that was not passed yet. */
@@ -60,7 +59,10 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     this.partition = partition;
     this.from = from;
     this.until = Math.min(until, response.highWatermark());
-    this.visible = AbortedRecords.drop(all, response.abortedTransactions());
+    this.visible =
+        AbortedRecords.drop(all, response.abortedTransactions()).stream()
+            .filter(batch -> batch.recordCount() > 0)
+            .toList();
   }
 
   @Override
@@ -82,7 +84,6 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     RecordBatch following = nextVisible < visible.size() ? visible.get(nextVisible) : null;
     reader = batch.reader();
     leaderEpoch = batch.leaderEpoch();
-    batchEnd = batch.nextOffset();
     for (; nextOfAll < all.size() && all.get(nextOfAll) != following; nextOfAll++) {
       // Stop at the record's epoch: a later offset with this epoch would look like a truncation.
       if (all.get(nextOfAll).leaderEpoch() == leaderEpoch) {
@@ -103,7 +104,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         topic,
         partition,
         offset,
-        offset + 1 == batchEnd ? hiddenEnd : offset + 1,
+        current.isAtLast() ? hiddenEnd : offset + 1,
         leaderEpoch,
         current.timestamp(),
         RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, current.key()),

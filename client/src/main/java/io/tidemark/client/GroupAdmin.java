@@ -159,9 +159,26 @@ final class GroupAdmin {
       TopicPartition partition, long committed) {
     return readers
         .ofLeader(partition.topic(), partition.partition())
-        .thenCompose(reader -> reader.latest().whenComplete((latest, failure) -> reader.close()))
-        .thenApply(
-            latest -> Map.entry(partition, new GroupDescription.Progress(committed, latest)));
+        .thenCompose(
+            reader -> progress(reader, committed).whenComplete((found, failure) -> reader.close()))
+        .thenApply(progress -> Map.entry(partition, progress));
+  }
+
+  /** No consumer commits offsets without records, so they alone are no lag. */
+  private static CompletionStage<GroupDescription.Progress> progress(
+      PartitionReader reader, long committed) {
+    return reader
+        .latest()
+        .thenCompose(
+            latest ->
+                reader
+                    .hasRecord(committed, latest)
+                    // The caller may be allowed to describe the topic, but not to read it.
+                    .exceptionally(failure -> true)
+                    .thenApply(
+                        lags ->
+                            new GroupDescription.Progress(
+                                committed, latest, lags ? Math.max(0, latest - committed) : 0)));
   }
 
   CompletionStage<Void> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {

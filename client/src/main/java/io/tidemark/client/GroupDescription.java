@@ -21,14 +21,10 @@ public record GroupDescription(
   /**
    * @param committed offset of the next record that the group reads after a restart
    * @param latest offset of the next record that will be written
+   * @param lag at most this many records are not committed yet. It counts offsets, also those of
+   *     markers and of records that compaction has removed. It is 0 when only such offsets are left
    */
-  public record Progress(long committed, long latest) {
-
-    /** Number of records that the group has not committed yet. */
-    public long lag() {
-      return Math.max(0, latest - committed);
-    }
-  }
+  public record Progress(long committed, long latest, long lag) {}
 
   /** Number of records that the group has not committed yet, over all partitions. */
   public long lag() {

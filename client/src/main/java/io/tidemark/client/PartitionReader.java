@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionReader {
   private static final int FETCH_BYTES = 1 << 20;
+  private static final int PROBE_BYTES = 16 << 10;
 
   private final String topic;
   private final int partition;
@@ -211,6 +212,25 @@ public final class PartitionReader {
       RecordBatch last = batches.get(batches.size() - 1);
       return new Place(Math.min(last.nextOffset(), response.highWatermark()), last.leaderEpoch());
     }
+  }
+
+  /** Returns whether a range has a record; markers and removed offsets are none. */
+  CompletionStage<Boolean> hasRecord(long from, long until) {
+    if (from >= until) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return fetch(from, -1, PROBE_BYTES, timeout)
+        .thenCompose(
+            served -> {
+              long next = new Place(from, -1).behind(served.response()).offset();
+              // Without progress, the rest is unknown.
+              return next <= from
+                      || new FetchedRecords(
+                              topic, served.topicId(), partition, served.response(), from, until)
+                          .hasNext()
+                  ? CompletableFuture.completedFuture(true)
+                  : hasRecord(next, until);
+            });
   }
 
   /** Deletes the records before the offset, and returns the log's new start offset. */

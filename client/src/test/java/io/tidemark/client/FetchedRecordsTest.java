@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class FetchedRecordsTest {
@@ -27,6 +29,18 @@ class FetchedRecordsTest {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     batch.producer(7, (short) 0, -1).append(0, null, null, List.of());
     return batch.buildControl(offset, epoch);
+  }
+
+  /** A batch that covers more offsets than it has records, as compaction leaves it. */
+  private static ByteBuffer cleaned(long baseOffset, int records, int offsets) {
+    ByteBuffer batch = batch(baseOffset, Math.max(1, records), 1).slice();
+    if (records == 0) {
+      batch.limit(RecordBatch.HEADER_BYTES).putInt(8, batch.limit() - 12).putInt(57, 0);
+    }
+    batch.putInt(23, offsets - 1);
+    CRC32C checksum = new CRC32C();
+    checksum.update(batch.slice(21, batch.limit() - 21));
+    return batch.putInt(17, (int) checksum.getValue());
   }
 
   static FetchedRecords fetched(long highWatermark, ByteBuffer... batches) {
@@ -47,6 +61,11 @@ class FetchedRecordsTest {
     assertEquals(
         List.of(1L, 4L, 5L),
         nextOffsets(fetched(5, batch(0, 2, 1), marker(2, 1), marker(3, 1), batch(4, 1, 1))));
+  }
+
+  @Test
+  void the_last_record_continues_after_removed_offsets_and_empty_batches() {
+    assertEquals(List.of(1L, 9L), nextOffsets(fetched(9, cleaned(0, 2, 5), cleaned(5, 0, 4))));
   }
 
   @Test

@@ -187,5 +187,6 @@ class DashboardApiTest {
 
     ada.await("group?id=paid-0", it -> it.at("/rows/0/stalledMs").asInt() > 0);
     assertEquals(List.of("0"), ada.get("group?id=paid-1").findValuesAsText("stalledMs"));
+    ada.await("group?id=paid-1", it -> it.at("/rows/0/lag").asInt(-1) == 0);
   }
 }

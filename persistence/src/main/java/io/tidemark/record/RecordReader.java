@@ -117,6 +117,11 @@ public final class RecordReader {
     return end;
   }
 
+  /** Returns whether no record follows. Offsets that compaction has removed may still follow. */
+  public boolean isAtLast() {
+    return read == count;
+  }
+
   /** The current record. */
   public Record record() {
     return new Record(offset(), timestamp(), key(), value(), headers());

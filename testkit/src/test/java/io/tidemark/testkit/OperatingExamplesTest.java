@@ -173,7 +173,7 @@ class OperatingExamplesTest {
 
     TestNodes.await(tidemark.admin().setGroupOffsets("billing", Map.of(partition, 2L)));
     GroupDescription group = TestNodes.await(tidemark.admin().describeGroup("billing"));
-    assertEquals(Map.of(partition, new GroupDescription.Progress(2, 5)), group.partitions());
+    assertEquals(Map.of(partition, new GroupDescription.Progress(2, 5, 3)), group.partitions());
   }
 
   @Test

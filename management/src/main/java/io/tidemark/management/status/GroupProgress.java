@@ -20,15 +20,24 @@ public final class GroupProgress {
   /** Offsets of a partition that a group has not committed; {@code until} is exclusive. */
   public record Range(String topic, int partition, long from, long until) {}
 
-  /** Lag may consist of transaction markers and aborted records, which no consumer commits. */
+  /** No consumer commits markers, aborted records, and offsets that compaction has removed. */
   public enum Content {
     UNKNOWN,
     RECORDS,
+    /** No record comes before an open transaction. */
+    OPEN_TRANSACTION,
     NOTHING
   }
 
-  /** A group's offset, since when it has lagged there, and the high watermark at that time. */
-  private record Mark(long offset, boolean lags, long sinceMs, long until) {}
+  /**
+   * A group's offset, since when it has lagged there, and the high watermark at that time.
+   *
+   * @param unread there is no record between the offset and this one
+   */
+  private record Mark(long offset, long unread, boolean lags, long sinceMs, long until) {}
+
+  /** A compacted log often ends with removed offsets, so its lag is checked early. */
+  private static final long COMPACTED_CHECK_MS = 1_000;
 
   private final long stalledAfterMs;
   private final Function<Range, Content> contents;
@@ -36,7 +45,7 @@ public final class GroupProgress {
   private Map<Key, Mark> marks = new HashMap<>();
 
   /**
-   * @param contents is only asked about groups that have not moved for {@code stalledAfterMs}
+   * @param contents is only asked about groups that do not move
    */
   public GroupProgress(long stalledAfterMs, Function<Range, Content> contents) {
     this.stalledAfterMs = stalledAfterMs;
@@ -92,21 +101,25 @@ public final class GroupProgress {
           ReplicaStatus log = view.furthest(partition);
           Mark last = before.get(key);
           long offset = committed >= 0 ? committed : assumedStart(last, log);
-          long lag = Math.max(0, log.highWatermark() - Math.max(offset, log.startOffset()));
+          boolean isSame = last != null && last.offset() == offset;
+          long unread = isSame ? last.unread() : offset;
           // A group with members keeps the offsets of topics that it no longer reads.
-          boolean lags = lag > 0 && (readers.isEmpty() || readers.containsKey(partition));
-          boolean stands = lags && last != null && last.lags() && last.offset() == offset;
+          boolean isRead = readers.isEmpty() || readers.containsKey(partition);
+          boolean stands = isSame && last.lags() && isRead && lagOf(unread, log) > 0;
+          long standsMs = stands ? nowMs - last.sinceMs() : 0;
           Content content =
-              stands && nowMs - last.sinceMs() > stalledAfterMs
+              standsMs > checkAfterMs(view, partition)
                   ? contents.apply(
                       new Range(
-                          view.topicOf(partition), partition.partition(), offset, last.until()))
+                          view.topicOf(partition), partition.partition(), unread, last.until()))
                   : Content.UNKNOWN;
-          Mark mark =
-              stands && content != Content.NOTHING
+          unread = content == Content.NOTHING ? Math.max(unread, last.until()) : unread;
+          long lag = lagOf(unread, log);
+          marks.put(
+              key,
+              stands && (content == Content.UNKNOWN || content == Content.RECORDS)
                   ? last
-                  : new Mark(offset, lags, nowMs, log.highWatermark());
-          marks.put(key, mark);
+                  : new Mark(offset, unread, isRead && lag > 0, nowMs, log.highWatermark()));
           positions.add(
               new Position(
                   view.topicOf(partition),
@@ -115,10 +128,20 @@ public final class GroupProgress {
                   committed,
                   log.highWatermark(),
                   lag,
-                  content == Content.RECORDS ? nowMs - mark.sinceMs() : 0));
+                  content == Content.RECORDS && standsMs > stalledAfterMs ? standsMs : 0));
         });
     positions.sort(Comparator.comparing(Position::topic).thenComparingInt(Position::partition));
     return positions;
+  }
+
+  private static long lagOf(long offset, ReplicaStatus log) {
+    return Math.max(0, log.highWatermark() - Math.max(offset, log.startOffset()));
+  }
+
+  private long checkAfterMs(ClusterView view, PartitionId partition) {
+    return view.image().topicsById().get(partition.topicId()).config().compaction() == null
+        ? stalledAfterMs
+        : Math.min(stalledAfterMs, COMPACTED_CHECK_MS);
   }
 
   /** Without a commit, a group may have started at the end of the log. */

@@ -11,7 +11,6 @@ import io.tidemark.management.status.GroupProgress.Range;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,7 +41,10 @@ final class UnreadRecords {
     if (known.putIfAbsent(range, Content.UNKNOWN) == null && !waiting.offer(range).isEnqueued()) {
       known.remove(range);
     }
-    return known.getOrDefault(range, Content.UNKNOWN);
+    // This answer is used once, because the transaction will end.
+    return known.remove(range, Content.OPEN_TRANSACTION)
+        ? Content.OPEN_TRANSACTION
+        : known.getOrDefault(range, Content.UNKNOWN);
   }
 
   /** Forgets the ranges that nobody has asked about since the last call. */
@@ -56,23 +58,28 @@ final class UnreadRecords {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
         .thenCompose(
-            reader -> isEmpty(reader, range).whenComplete((empty, failure) -> reader.close()))
+            reader -> contentOf(reader, range).whenComplete((found, failure) -> reader.close()))
         .handle(
-            (empty, failure) -> {
-              known.replace(range, failure == null && empty ? Content.NOTHING : Content.RECORDS);
+            (found, failure) -> {
+              known.replace(range, failure == null ? found : Content.RECORDS);
               return range;
             });
   }
 
-  private CompletionStage<Boolean> isEmpty(PartitionReader reader, Range range) {
+  private CompletionStage<Content> contentOf(PartitionReader reader, Range range) {
     return reader
         .earliest()
-        .thenCombine(
-            reader.latest(),
-            (first, end) ->
-                reader.source(Math.max(first, range.from()), Math.min(end, range.until())))
         .thenCompose(
-            records -> records.completionTimeout(TIMEOUT).runWith(Sink.headOption(), node.system()))
-        .thenApply(Optional::isEmpty);
+            first -> reader.latest().thenCompose(end -> contentOf(reader, range, first, end)));
+  }
+
+  private CompletionStage<Content> contentOf(
+      PartitionReader reader, Range range, long first, long stable) {
+    Content otherwise = stable < range.until() ? Content.OPEN_TRANSACTION : Content.NOTHING;
+    return reader
+        .source(Math.max(first, range.from()), Math.min(stable, range.until()))
+        .completionTimeout(TIMEOUT)
+        .runWith(Sink.headOption(), node.system())
+        .thenApply(record -> record.isPresent() ? Content.RECORDS : otherwise);
   }
 }
