@@ -1,0 +1,215 @@
+package io.tidemark.client;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import io.tidemark.client.PartitionReader.Place;
+import io.tidemark.client.ReaderActor.Served;
+import io.tidemark.client.core.TableCore;
+import io.tidemark.client.core.TableEffect;
+import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.TopicSearch;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.TidemarkException;
+import io.tidemark.record.CorruptRecordException;
+import io.tidemark.serialization.SerializationException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The actor that runs {@link TableCore}. */
+final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
+  sealed interface Command {}
+
+  record CatchUp(long call) implements Command {}
+
+  record Close() implements Command {}
+
+  private record Tick() implements Command {}
+
+  private record Described(TopicDescription topic) implements Command {}
+
+  private record LookUpFailed(Throwable failure) implements Command {}
+
+  /** Counts only while the table still uses these readers. */
+  private record Answered(TableReaders<?, ?> readers, Answer answer) implements Command {}
+
+  private sealed interface Answer {}
+
+  private record StartFound(int partition, long offset) implements Answer {}
+
+  private record Fetched(int partition, Place from, Served served) implements Answer {}
+
+  private record EndsFound(List<Long> offsets) implements Answer {}
+
+  private record ReadFailed(Throwable failure) implements Answer {}
+
+  private final ConsumerSettings<K, V> settings;
+  private final String topic;
+  private final TableView<K, V> view;
+  private final TableCore<K, V> core = new TableCore<>();
+  private final BadRecords badRecords;
+  private TableReaders<K, V> readers;
+  private boolean hasFailed;
+
+  private TableActor(
+      ActorContext<Command> context,
+      ConsumerSettings<K, V> settings,
+      String topic,
+      TableView<K, V> view) {
+    super(context);
+    context.setLoggerName(TableActor.class);
+    this.settings = settings;
+    this.topic = topic;
+    this.view = view;
+    this.badRecords = new BadRecords(settings);
+    this.readers = new TableReaders<>(settings, topic, badRecords::skipped);
+  }
+
+  static <K, V> Behavior<Command> create(
+      ConsumerSettings<K, V> settings, String topic, TableView<K, V> view) {
+    return Behaviors.withTimers(
+        timers -> {
+          timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, Duration.ofSeconds(1));
+          return Behaviors.setup(context -> new TableActor<>(context, settings, topic, view));
+        });
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Answered.class, it -> it.readers() == readers ? onAnswer(it.answer()) : this)
+        .onMessage(CatchUp.class, it -> perform(core.catchUp(it.call())))
+        .onMessage(Tick.class, tick -> perform(core.secondPassed()))
+        .onMessage(Described.class, this::onDescribed)
+        .onMessage(LookUpFailed.class, this::onLookUpFailed)
+        .onMessage(Close.class, close -> Behaviors.stopped())
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  private Behavior<Command> onDescribed(Described described) {
+    TopicDescription found = described.topic();
+    return perform(core.described(found.topicId(), found.partitions().size()));
+  }
+
+  private Behavior<Command> onLookUpFailed(LookUpFailed failed) {
+    core.lookUpFailed();
+    if (isDenied(failed.failure())) {
+      return fail(failed.failure());
+    }
+    getContext()
+        .getLog()
+        .warn("Table of topic '{}' keeps trying: {}", topic, failed.failure().getMessage());
+    return this;
+  }
+
+  private Behavior<Command> onAnswer(Answer answer) {
+    if (answer instanceof Fetched fetched) {
+      return onFetched(fetched);
+    } else if (answer instanceof StartFound start) {
+      fetch(start.partition(), new Place(start.offset(), -1));
+      return perform(core.startFound(start.partition(), start.offset()));
+    } else if (answer instanceof EndsFound ends) {
+      return perform(core.endsFound(ends.offsets()));
+    } else if (answer instanceof ReadFailed failed) {
+      return onReadFailed(failed.failure());
+    }
+    throw new IllegalArgumentException("unknown answer " + answer);
+  }
+
+  private Behavior<Command> onFetched(Fetched fetched) {
+    Served served = fetched.served();
+    Place next = fetched.from().behind(served.response());
+    fetch(fetched.partition(), next);
+    try {
+      var rows =
+          readers.decode(fetched.partition(), served, fetched.from().offset(), next.offset());
+      return perform(core.fetched(rows));
+    } catch (SerializationException e) {
+      return fail(e);
+    } catch (CorruptRecordException e) {
+      return onReadFailed(e);
+    }
+  }
+
+  private Behavior<Command> onReadFailed(Throwable failure) {
+    return isDenied(failure) ? fail(failure) : perform(core.readFailed(failure.getMessage()));
+  }
+
+  private static boolean isDenied(Throwable failure) {
+    return failure instanceof TidemarkException it
+        && it.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  }
+
+  private Behavior<Command> perform(List<TableEffect<K, V>> effects) {
+    effects.forEach(this::perform);
+    return hasFailed ? Behaviors.stopped() : this;
+  }
+
+  private void perform(TableEffect<K, V> effect) {
+    if (effect instanceof TableEffect.Changed<K, V> changed) {
+      view.change(changed.values());
+    } else if (effect instanceof TableEffect.Loaded<K, V> loaded) {
+      view.replace(loaded.values());
+    } else if (effect instanceof TableEffect.CaughtUp<K, V> caughtUp) {
+      view.caughtUp(caughtUp.calls());
+    } else if (effect instanceof TableEffect.LookUp) {
+      getContext().pipeToSelf(settings.client().describeTopic(topic), TableActor::described);
+    } else if (effect instanceof TableEffect.Read<K, V> read) {
+      await(
+          readers.open(read.topicId(), read.partition()),
+          offset -> new StartFound(read.partition(), offset));
+    } else if (effect instanceof TableEffect.FindEnds) {
+      await(readers.ends(), EndsFound::new);
+    } else if (effect instanceof TableEffect.StopReading<K, V> stop) {
+      getContext().getLog().warn("Table of topic '{}' loads again: {}", topic, stop.reason());
+      readers.close();
+      readers = new TableReaders<>(settings, topic, badRecords::skipped);
+    } else if (effect instanceof TableEffect.NoSuchTopic) {
+      ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      fail(new TopicException(error, topic, TopicSearch.NO_SUCH_TOPIC));
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  private static Command described(TopicDescription found, @Nullable Throwable failure) {
+    return failure == null ? new Described(found) : new LookUpFailed(Failures.cause(failure));
+  }
+
+  private void fetch(int partition, Place from) {
+    await(readers.fetch(partition, from), served -> new Fetched(partition, from, served));
+  }
+
+  private <T> void await(CompletionStage<T> call, Function<T, Answer> answer) {
+    TableReaders<K, V> asked = readers;
+    getContext()
+        .pipeToSelf(
+            call,
+            (result, failure) ->
+                new Answered(
+                    asked,
+                    failure == null
+                        ? answer.apply(result)
+                        : new ReadFailed(Failures.cause(failure))));
+  }
+
+  private Behavior<Command> fail(Throwable failure) {
+    getContext().getLog().error("Table of topic '{}' has failed: {}", topic, failure.getMessage());
+    view.end(failure);
+    hasFailed = true;
+    return Behaviors.stopped();
+  }
+
+  private Behavior<Command> onPostStop(PostStop signal) {
+    view.end(new IllegalStateException("its actor system has ended, or its actor has failed"));
+    readers.close();
+    return this;
+  }
+}

@@ -1,0 +1,192 @@
+package io.tidemark.client;
+
+import akka.Done;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a table that its actor shares with the application: the values, the streams of
+ * changes, and the calls that wait. Thread-safe; no application code runs when a future completes.
+ */
+final class TableView<K, V> {
+  private static final int MAX_WAITING = 10_000;
+  private static final int CHANGES_AT_ONCE = 256;
+
+  /**
+   * One stream of changes. Invariant: each pending key is in the table, or was emitted with a
+   * value. This bounds the memory of a stream that stands still while keys come and go.
+   */
+  static final class Subscriber<K, V> {
+    /** For each changed key, whether the stream has a value for it. */
+    private final Map<K, Boolean> pending = new LinkedHashMap<>();
+
+    private @Nullable CompletableFuture<Optional<List<TableChange<K, V>>>> demand;
+  }
+
+  private final String topic;
+  private final Map<K, V> values = new ConcurrentHashMap<>();
+  private final Set<Subscriber<K, V>> subscribers = new HashSet<>();
+  private final Deque<CompletableFuture<Done>> waiting = new ArrayDeque<>();
+  private long answeredCalls;
+  private volatile @Nullable Throwable failure;
+  private volatile boolean hasEnded;
+
+  TableView(String topic) {
+    this.topic = topic;
+  }
+
+  Optional<V> get(K key) {
+    V value = values.get(key);
+    // Afterwards, because the end removes all values.
+    requireOpen();
+    return Optional.ofNullable(value);
+  }
+
+  synchronized Map<K, V> snapshot() {
+    requireOpen();
+    return Collections.unmodifiableMap(new HashMap<>(values));
+  }
+
+  private void requireOpen() {
+    if (hasEnded) {
+      throw ended();
+    }
+  }
+
+  private IllegalStateException ended() {
+    Throwable cause = failure;
+    String state = cause == null ? "is closed" : "has failed: " + cause.getMessage();
+    return new IllegalStateException("the table of topic '%s' %s".formatted(topic, state), cause);
+  }
+
+  /** Returns the number of the last waiting call. */
+  synchronized long awaitCatchUp(CompletableFuture<Done> call) {
+    if (hasEnded) {
+      call.completeExceptionally(ended());
+    } else if (waiting.size() == MAX_WAITING) {
+      call.completeExceptionally(
+          new IllegalStateException(
+              "%d calls already wait for the table of topic '%s'; check the topic's leaders"
+                  .formatted(MAX_WAITING, topic)));
+    } else {
+      waiting.add(call);
+    }
+    return answeredCalls + waiting.size();
+  }
+
+  synchronized void caughtUp(long calls) {
+    for (; answeredCalls < calls && !waiting.isEmpty(); answeredCalls++) {
+      waiting.remove().complete(Done.getInstance());
+    }
+  }
+
+  /** Only the differences become changes. */
+  synchronized void replace(Map<K, V> loaded) {
+    Map<K, @Nullable V> changes = new HashMap<>(loaded);
+    values.forEach(
+        (key, old) -> {
+          if (Objects.deepEquals(old, loaded.get(key))) {
+            changes.remove(key);
+          } else {
+            changes.put(key, loaded.get(key));
+          }
+        });
+    change(changes);
+  }
+
+  /**
+   * @param changes null deletes a key
+   */
+  synchronized void change(Map<K, @Nullable V> changes) {
+    if (!hasEnded) {
+      changes.forEach(this::change);
+      subscribers.forEach(this::deliver);
+    }
+  }
+
+  private void change(K key, @Nullable V value) {
+    V old = value == null ? values.remove(key) : values.put(key, value);
+    for (Subscriber<K, V> subscriber : subscribers) {
+      boolean isKnown = subscriber.pending.computeIfAbsent(key, it -> old != null);
+      if (value == null && !isKnown) {
+        subscriber.pending.remove(key);
+      }
+    }
+  }
+
+  synchronized Subscriber<K, V> subscribe() {
+    Subscriber<K, V> subscriber = new Subscriber<>();
+    values.keySet().forEach(key -> subscriber.pending.put(key, false));
+    subscribers.add(subscriber);
+    return subscriber;
+  }
+
+  synchronized Done unsubscribe(Subscriber<K, V> subscriber) {
+    subscribers.remove(subscriber);
+    return Done.getInstance();
+  }
+
+  /** Completes when there are changes; without any when the table is closed. */
+  synchronized CompletionStage<Optional<List<TableChange<K, V>>>> nextChanges(
+      Subscriber<K, V> subscriber) {
+    var demand = new CompletableFuture<Optional<List<TableChange<K, V>>>>();
+    subscriber.demand = demand;
+    deliver(subscriber);
+    return demand;
+  }
+
+  private void deliver(Subscriber<K, V> subscriber) {
+    var demand = subscriber.demand;
+    if (demand == null || (subscriber.pending.isEmpty() && !hasEnded)) {
+      return;
+    }
+    subscriber.demand = null;
+    if (failure != null) {
+      demand.completeExceptionally(ended());
+    } else {
+      demand.complete(hasEnded ? Optional.empty() : Optional.of(takeChanges(subscriber)));
+    }
+  }
+
+  private List<TableChange<K, V>> takeChanges(Subscriber<K, V> subscriber) {
+    List<TableChange<K, V>> changes = new ArrayList<>();
+    Iterator<K> keys = subscriber.pending.keySet().iterator();
+    while (keys.hasNext() && changes.size() < CHANGES_AT_ONCE) {
+      K key = keys.next();
+      keys.remove();
+      changes.add(new TableChange<>(key, values.get(key)));
+    }
+    return changes;
+  }
+
+  /**
+   * Only the first call counts.
+   *
+   * @param cause null when the application has closed the table
+   */
+  synchronized void end(@Nullable Throwable cause) {
+    if (!hasEnded) {
+      failure = cause;
+      hasEnded = true;
+      values.clear();
+      waiting.forEach(call -> call.completeExceptionally(ended()));
+      waiting.clear();
+      subscribers.forEach(this::deliver);
+    }
+  }
+}

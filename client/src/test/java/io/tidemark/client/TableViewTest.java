@@ -1,0 +1,77 @@
+package io.tidemark.client;
+
+import static java.util.Collections.singletonMap;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.Done;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class TableViewTest {
+  private final TableView<String, String> view = new TableView<>("prices");
+
+  private CompletableFuture<Optional<List<TableChange<String, String>>>> next(
+      TableView.Subscriber<String, String> stream) {
+    return view.nextChanges(stream).toCompletableFuture();
+  }
+
+  @Test
+  void a_slow_stream_gets_the_last_values_and_no_keys_that_came_and_went() {
+    view.replace(Map.of("tea", "1"));
+    var stream = view.subscribe();
+    assertEquals(List.of(new TableChange<>("tea", "1")), next(stream).join().orElseThrow());
+    for (int i = 0; i < 1_000; i++) {
+      view.change(Map.of("coffee", "" + i, "offer " + i, "0"));
+      view.change(singletonMap("offer " + i, null));
+    }
+    view.change(singletonMap("tea", null));
+    assertEquals(
+        List.of(new TableChange<>("coffee", "999"), new TableChange<>("tea", null)),
+        next(stream).join().orElseThrow());
+  }
+
+  @Test
+  void a_second_load_emits_only_its_differences() {
+    var stream = view.subscribe();
+    view.replace(Map.of("same", "1", "changed", "1", "deleted", "1"));
+    next(stream);
+    var waiting = next(stream);
+    view.replace(Map.of("same", "1", "changed", "2", "added", "2"));
+    assertEquals(
+        Set.of(
+            new TableChange<>("changed", "2"),
+            new TableChange<>("added", "2"),
+            new TableChange<>("deleted", null)),
+        Set.copyOf(waiting.join().orElseThrow()));
+  }
+
+  @Test
+  void a_failure_reaches_reads_streams_and_waiting_calls() {
+    var changes = next(view.subscribe());
+    var call = new CompletableFuture<Done>();
+    view.awaitCatchUp(call);
+    var failure = new IllegalArgumentException("bad record");
+    view.end(failure);
+    assertSame(failure, assertThrows(IllegalStateException.class, () -> view.get("a")).getCause());
+    assertTrue(changes.isCompletedExceptionally() && call.isCompletedExceptionally());
+  }
+
+  @Test
+  void calls_are_answered_in_order_and_their_number_is_limited() {
+    var calls = Stream.generate(CompletableFuture<Done>::new).limit(10_001).toList();
+    calls.forEach(view::awaitCatchUp);
+    view.caughtUp(1);
+    assertEquals(Done.getInstance(), calls.get(0).getNow(null));
+    assertFalse(calls.get(1).isDone());
+    assertTrue(calls.get(10_000).isCompletedExceptionally());
+  }
+}
