@@ -52,6 +52,7 @@ public final class TidemarkAdmin {
   private final MetadataClient metadata;
   private final PartitionReaders readers;
   private final GroupAdmin groups;
+  private final CompactionAdmin compaction;
   private final Duration apiTimeout;
 
   TidemarkAdmin(
@@ -59,7 +60,9 @@ public final class TidemarkAdmin {
       MetadataClient metadata,
       PartitionReaders readers,
       GroupAdmin groups,
+      CompactionAdmin compaction,
       Duration apiTimeout) {
+    this.compaction = compaction;
     this.nodes = nodes;
     this.metadata = metadata;
     this.readers = readers;
@@ -255,6 +258,31 @@ public final class TidemarkAdmin {
         .ofLeader(topic, partition)
         .thenCompose(
             leader -> leader.deleteBefore(offset).whenComplete((start, failure) -> leader.close()));
+  }
+
+  /**
+   * Runs a pass of compaction on each replica of a topic now, and completes when all have ended. A
+   * pass covers the records that were committed before this call, up to the first open transaction.
+   * It respects {@code min.compaction.lag.ms} and {@code delete.retention.ms}.
+   *
+   * <p>A replica is skipped when its broker is down, or when it is not ready within {@code
+   * tidemark.client.api-timeout}. Fails with {@link TopicException} when the topic is not compacted
+   * or a pass fails, and with {@link ReadException} when a partition has no leader.
+   */
+  public CompletionStage<CompactionResult> compact(String topic) {
+    return describeTopicConfigs(topic)
+        .thenCompose(
+            configs -> {
+              String policy = configs.getOrDefault("cleanup-policy", "delete");
+              if (!policy.contains("compact")) {
+                throw new TopicException(
+                    ErrorCode.INVALID_CONFIG,
+                    topic,
+                    "its cleanup-policy is '%s'; set it to 'compact' first".formatted(policy));
+              }
+              return describeTopic(topic);
+            })
+        .thenCompose(found -> compaction.compact(topic, found));
   }
 
   /**

@@ -221,7 +221,8 @@ public final class TidemarkClient {
   public TidemarkAdmin admin() {
     GroupAdmin groups =
         new GroupAdmin(system, metadata, readers, new GroupCoordinatorClient(nodes, retrier));
-    return new TidemarkAdmin(nodes, metadata, readers, groups, apiTimeout);
+    CompactionAdmin compaction = new CompactionAdmin(system, nodes, spawner, readers, apiTimeout);
+    return new TidemarkAdmin(nodes, metadata, readers, groups, compaction, apiTimeout);
   }
 
   /**

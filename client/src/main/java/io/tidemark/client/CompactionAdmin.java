@@ -1,0 +1,67 @@
+package io.tidemark.client;
+
+import akka.actor.typed.ActorSystem;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.CompactionCall.Target;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.Spawner;
+import io.tidemark.protocol.PartitionId;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Runs a pass of compaction on each replica of a topic. */
+final class CompactionAdmin {
+  /** A node runs one pass at a time, so more calls would only wait. */
+  private static final int PARALLELISM = 16;
+
+  private final ActorSystem<?> system;
+  private final ClusterNodes nodes;
+  private final Spawner spawner;
+  private final PartitionReaders readers;
+  private final Duration apiTimeout;
+
+  CompactionAdmin(
+      ActorSystem<?> system,
+      ClusterNodes nodes,
+      Spawner spawner,
+      PartitionReaders readers,
+      Duration apiTimeout) {
+    this.system = system;
+    this.nodes = nodes;
+    this.spawner = spawner;
+    this.readers = readers;
+    this.apiTimeout = apiTimeout;
+  }
+
+  CompletionStage<CompactionResult> compact(String name, TopicDescription topic) {
+    return Source.range(0, topic.partitions().size() - 1)
+        .mapAsync(PARALLELISM, partition -> targets(name, topic, partition))
+        .mapConcat(targets -> targets)
+        .mapAsync(PARALLELISM, this::compact)
+        .runWith(Sink.seq(), system)
+        .thenApply(CompactionResult::new);
+  }
+
+  private CompletionStage<List<Target>> targets(
+      String name, TopicDescription topic, int partition) {
+    PartitionId id = new PartitionId(topic.topicId(), partition);
+    return readers
+        .ofLeader(name, partition)
+        .thenCompose(leader -> leader.latest().whenComplete((end, failure) -> leader.close()))
+        .thenApply(
+            end ->
+                topic.partitions().get(partition).replicas().stream()
+                    .map(broker -> new Target(name, id, broker, end))
+                    .toList());
+  }
+
+  private CompletionStage<CompactionResult.Replica> compact(Target target) {
+    CompletableFuture<CompactionResult.Replica> result = new CompletableFuture<>();
+    return spawner
+        .spawn(CompactionCall.create(target, nodes, apiTimeout, result))
+        .thenCompose(started -> result);
+  }
+}
