@@ -20,6 +20,7 @@ import java.util.Optional;
  */
 final class LogFold {
   private final List<Damage> damages = new ArrayList<>();
+  private final PassCheck passes = new PassCheck();
   private StoredSnapshot newest;
   private LogState snapshot;
   private LogState state;
@@ -54,6 +55,7 @@ final class LogFold {
       if (event instanceof BatchesAppended appended) {
         appended.content().list().forEach(RecordBatch::validate);
       }
+      passes.accept(event);
       if (!broken) {
         follow(event, entry.sequenceNr());
       }

@@ -39,9 +39,11 @@ public record LogReport(
    * @param start the log start offset
    * @param end the log end offset: the offset of the next record
    * @param highWatermark the last high watermark checkpoint
+   * @param cleanedEnd compaction may have removed records below this offset; 0 if it never ran
    * @param epochs the leader epoch checkpoint, oldest epoch first
    */
-  public record Offsets(long start, long end, long highWatermark, List<Epoch> epochs) {}
+  public record Offsets(
+      long start, long end, long highWatermark, long cleanedEnd, List<Epoch> epochs) {}
 
   /** The start of a leader epoch. */
   public record Epoch(int epoch, long startOffset) {}

@@ -186,6 +186,7 @@ public final class StorageInspection {
         state.startOffset(),
         state.endOffset(),
         state.highWatermark(),
+        state.cleaning().highWatermark(),
         state.epochs().entries().stream()
             .map(it -> new Epoch(it.epoch(), it.startOffset()))
             .toList());

@@ -8,12 +8,14 @@ import io.tidemark.common.Compression;
 import io.tidemark.inspect.LogReport.Damaged;
 import io.tidemark.inspect.LogReport.Epoch;
 import io.tidemark.inspect.LogReport.Offsets;
+import io.tidemark.log.CleanedRange;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
+import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,6 +26,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class StorageInspectionTest {
   private static final String ID = "orders-0@1";
@@ -96,7 +100,7 @@ class StorageInspectionTest {
     assertEquals(15, report.entries());
     assertTrue(report.segments() > 2);
     assertEquals(
-        new Offsets(12, 40, 38, List.of(new Epoch(0, 12), new Epoch(3, 38))),
+        new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
         report.offsets().orElseThrow());
     assertEquals("batches-appended", entries.get(1).event());
     assertEquals(3, entries.get(1).batches().get(0).lastOffset());
@@ -114,7 +118,7 @@ class StorageInspectionTest {
     assertEquals(List.of(), report.damages());
     assertTrue(report.deleted() > 0, report::toString);
     assertEquals(
-        new Offsets(12, 40, 38, List.of(new Epoch(0, 12), new Epoch(3, 38))),
+        new Offsets(12, 40, 38, 0, List.of(new Epoch(0, 12), new Epoch(3, 38))),
         report.offsets().orElseThrow());
   }
 
@@ -127,6 +131,44 @@ class StorageInspectionTest {
     }
 
     assertTrue(onlyDamage().what().contains("no snapshot covers them"));
+  }
+
+  /** Cleans the offsets 0 to 7 into these batches. */
+  private void writePass(ByteBuffer... batches) {
+    List<LogEvent> events = new ArrayList<>(life().subList(0, 3));
+    events.add(new LogEvent.CleaningStarted(false));
+    for (ByteBuffer batch : batches) {
+      events.add(new LogEvent.BatchesCleaned(new ParsedBatches(batch), 0, null));
+    }
+    var range = new CleanedRange(0, 8, 8, 8, 0, CleanedRange.Tombstones.NONE);
+    events.add(new LogEvent.BatchesCleaned(new ParsedBatches(ByteBuffer.allocate(0)), 0, range));
+    EventWriter.write(directory, ID, LogState::apply, NO_SNAPSHOTS, events);
+  }
+
+  @Test
+  void a_cleaned_log_is_sound_and_shows_its_cleaned_batches() throws IOException {
+    writePass(batch(0, 0, 3), batch(0, 3, 5));
+    List<FoundEntry> entries = new ArrayList<>();
+
+    LogReport report = inspect(entries);
+
+    assertEquals(List.of(), report.damages());
+    assertEquals(8, report.offsets().orElseThrow().cleanedEnd());
+    assertEquals("batches-cleaned", entries.get(5).event());
+    assertEquals(7, entries.get(5).batches().get(0).lastOffset());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 4, 4, begins at offset 4 instead of 3",
+    "0, 3, 4, do not cover the offsets 0 to 7",
+    "1, 4, 4, do not cover the offsets 0 to 7"
+  })
+  void a_gap_in_the_cleaned_batches_is_damage(int first, int second, int count, String text)
+      throws IOException {
+    writePass(batch(0, first, 3), batch(0, second, count));
+
+    assertTrue(onlyDamage().what().contains(text), onlyDamage()::what);
   }
 
   @Test

@@ -173,6 +173,9 @@ final class LogJson implements LogOutput {
               fields.put("logStartOffset", offsets.start());
               fields.put("logEndOffset", offsets.end());
               fields.put("highWatermark", offsets.highWatermark());
+              if (offsets.cleanedEnd() > 0) {
+                fields.put("cleanedEnd", offsets.cleanedEnd());
+              }
               fields.put("leaderEpochs", offsets.epochs());
             });
     fields.put("damages", it.damages());

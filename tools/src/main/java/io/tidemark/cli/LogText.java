@@ -221,6 +221,9 @@ final class LogText implements LogOutput {
     out.printf(
         "log start offset %d, log end offset %d, high watermark %d%n",
         offsets.start(), offsets.end(), offsets.highWatermark());
+    if (offsets.cleanedEnd() > 0) {
+      out.println("compaction may have removed records below offset " + offsets.cleanedEnd());
+    }
     out.println("leader-epoch-checkpoint");
     out.println(0);
     out.println(offsets.epochs().size());
