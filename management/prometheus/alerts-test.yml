@@ -20,7 +20,11 @@ tests:
       - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="0.016777216"}', values: '0+100x720'}
       - {series: 'tidemark_request_duration_total{instance="a",request="Produce",le="+Inf"}', values: '0+100x720'}
       - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '5x720'}
+      - {series: 'tidemark_compaction_failed{instance="a"}', values: '0x690 1x5 0x25'}
+      - {series: 'tidemark_compaction_overdue_seconds{instance="a"}', values: '0x720'}
     alert_rule_test:
+      - {eval_time: 695m, alertname: TidemarkCompactionFails, exp_alerts: []}
+      - {eval_time: 700m, alertname: TidemarkCompactionOverdue, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkGroupStalled, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkNoController, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsOffline, exp_alerts: []}
@@ -111,3 +115,15 @@ tests:
       - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '0+60x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkGroupStalled", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkCompactionFails
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_compaction_failed{instance="a"}', values: '1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkCompactionFails", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkCompactionOverdue
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_compaction_overdue_seconds{instance="a"}', values: '0+60x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkCompactionOverdue", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}

@@ -84,3 +84,17 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
           description: Its consumer hangs, or fails on a record. The dashboard names the member and the offset.
+      - alert: TidemarkCompactionFails
+        expr: tidemark_compaction_failed > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot compact {{ $value }} replicas'
+          description: No record is lost, but their logs grow. The dashboard names the partition and the reason. Check the free disk space.
+      - alert: TidemarkCompactionOverdue
+        expr: tidemark_compaction_overdue_seconds > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue'
+          description: Replaced and deleted values stay on the disk. The dashboard names the partition and the reason.

@@ -40,6 +40,7 @@ public final class TidemarkMetrics implements MeterBinder {
     bindEvents(registry);
     bindFailovers(registry);
     watch.onSnapshot(new LagMeters(registry)::update);
+    watch.onSnapshot(new CompactionMeters(registry)::update);
     new RequestMetrics(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }

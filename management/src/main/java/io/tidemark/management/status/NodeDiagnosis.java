@@ -4,8 +4,10 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.management.status.Problem.Kind;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.CompactionStatus;
 import io.tidemark.replica.ReplicaStatus;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -76,6 +78,7 @@ final class NodeDiagnosis {
       checkReplication();
     }
     checkDiskLimits();
+    checkCompaction();
     checkClock();
   }
 
@@ -167,6 +170,33 @@ final class NodeDiagnosis {
     }
     if (!disk.full() && disk.freeBytes() < disk.sizeBytes() / 100 * LOW_PERCENT) {
       found.add(Kind.DISK_LOW.of("The disk of node %d is almost full: %s.", id, space()));
+    }
+  }
+
+  private void checkCompaction() {
+    List<ReplicaStatus> replicas = report.broker().replicas();
+    List<ReplicaStatus> failed =
+        replicas.stream().filter(it -> it.compaction().failure() != null).toList();
+    List<ReplicaStatus> overdue =
+        replicas.stream()
+            .filter(it -> it.compaction().failure() == null && it.compaction().overdueMs() > 0)
+            .sorted(Comparator.comparingLong(it -> -it.compaction().overdueMs()))
+            .toList();
+    if (!failed.isEmpty()) {
+      found.add(
+          Kind.COMPACTION_FAILED.of(
+              "Node %d cannot compact %s: %s.",
+              id, names(failed), failed.get(0).compaction().failure()));
+    }
+    if (!overdue.isEmpty()) {
+      CompactionStatus longest = overdue.get(0).compaction();
+      found.add(
+          Kind.COMPACTION_OVERDUE.of(
+              "Compaction of %s on node %d is %s overdue: %s.",
+              names(overdue),
+              id,
+              NumberText.duration(longest.overdueMs()),
+              longest.overdueReason()));
     }
   }
 

@@ -38,6 +38,12 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "The node fetches the lost records from the other replicas. If none has a copy, they are lost. Check the disk."),
     DISK_SLOW(
         Severity.WARNING, "Writes wait for this disk. Look for other load on it, or replace it."),
+    COMPACTION_FAILED(
+        Severity.WARNING,
+        "No record is lost, and the node retries. Free space on its disk, and read its log."),
+    COMPACTION_OVERDUE(
+        Severity.WARNING,
+        "Old values stay on the disk meanwhile. Remove the cause, or run a pass with TidemarkAdmin.compact."),
     DISK_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
     FOLLOWER_BEHIND(
         Severity.WARNING,

@@ -18,6 +18,7 @@ import io.tidemark.protocol.GroupResponse.ListedGroup;
 import io.tidemark.protocol.GroupResponse.ListedMember;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.CompactionStatus;
 import io.tidemark.replica.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -139,6 +140,16 @@ class StatusTest {
   }
 
   @Test
+  void a_failed_or_overdue_pass_of_compaction_is_named_with_its_reason() {
+    var failed = new CompactionStatus("no space", 0, null, 0, 0, 0);
+    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, failed));
+    assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
+    var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0);
+    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, overdue));
+    assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
+  }
+
+  @Test
   void a_voter_with_another_directory_is_lost() {
     voters.set(2, new Voter(3, new UUID(9, 9), "n3:1"));
     assertOnly(Kind.VOTER_LOST, "voter 3");
@@ -212,6 +223,20 @@ class StatusTest {
     unread = GroupProgress.Content.NOTHING;
     groupAt(99, 0);
     assertEquals(0, groupAt(99, 90_000).stalledMs());
+  }
+
+  @Test
+  void offsets_without_records_are_no_lag_but_later_records_are() {
+    unread = GroupProgress.Content.OPEN_TRANSACTION;
+    groupAt(90, 0);
+    assertEquals(10, groupAt(90, 90_000).lag());
+    unread = GroupProgress.Content.NOTHING;
+    assertEquals(0, groupAt(90, 180_000).lag());
+    unread = GroupProgress.Content.RECORDS;
+    assertEquals(0, groupAt(90, 270_000).lag());
+    reports(1, SOUND, new ReplicaStatus(ORDERS, 0, 101, 101, null, false));
+    assertEquals(1, groupAt(90, 280_000).lag());
+    assertEquals(70_000, groupAt(90, 350_000).stalledMs());
   }
 
   @Test
