@@ -153,7 +153,13 @@ final class BenchCluster {
 
   /** A topic with a replica on each node, when all of them are in sync. */
   TopicDescription createTopic(String name, int partitions) throws Exception {
-    await(client().createTopic(name, partitions, NODES, Map.of("min-insync-replicas", "2")));
+    return createTopic(name, partitions, "delete");
+  }
+
+  TopicDescription createTopic(String name, int partitions, String cleanupPolicy) throws Exception {
+    Map<String, String> configs =
+        Map.of("min-insync-replicas", "2", "cleanup-policy", cleanupPolicy);
+    await(client().createTopic(name, partitions, NODES, configs));
     return cluster.awaitInSync("topic ready", name);
   }
 

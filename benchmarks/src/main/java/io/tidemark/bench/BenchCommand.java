@@ -32,6 +32,7 @@ import picocli.CommandLine.Command;
       AttackCommand.class,
       EntitiesFailoverCommand.class,
       CatchUpCommand.class,
+      CompactionCommand.class,
       CostCommand.class,
       IdleCommand.class
     })

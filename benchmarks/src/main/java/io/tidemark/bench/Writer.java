@@ -15,11 +15,23 @@ final class Writer {
   private static final long SEED = 20_231_103;
 
   /** What the key of each record is. */
-  enum Key {
-    NONE,
-    NUMBER,
+  interface Key {
+    Key NONE = (number, since) -> null;
+    Key NUMBER = (number, since) -> of(number);
+
     /** The nano time from which its latency counts. */
-    TIME
+    Key TIME = (number, since) -> of(since);
+
+    ByteBuffer of(long number, long since);
+
+    /** Goes through this many keys again and again. */
+    static Key among(int keys) {
+      return (number, since) -> of(number % keys);
+    }
+
+    private static ByteBuffer of(long value) {
+      return ByteBuffer.allocate(Long.BYTES).putLong(0, value);
+    }
   }
 
   /**
@@ -85,7 +97,7 @@ final class Writer {
         new ProducerRecord<>(
             target.topic(),
             (int) (number % tally.partitions()),
-            keyOf(number, since),
+            key.of(number, since),
             ByteBuffer.wrap(random, at, target.size()));
     if (target.commitNanos() == 0) {
       target.producer().send(record, new AckCallback(since));
@@ -128,14 +140,6 @@ final class Writer {
         tally.failed(failure.getMessage());
       }
     }
-  }
-
-  private ByteBuffer keyOf(long number, long since) {
-    return switch (key) {
-      case NONE -> null;
-      case NUMBER -> ByteBuffer.allocate(Long.BYTES).putLong(0, number);
-      case TIME -> ByteBuffer.allocate(Long.BYTES).putLong(0, since);
-    };
   }
 
   /** Sends no more; completes when all that was sent is acknowledged or has failed. */

@@ -56,6 +56,15 @@ class BenchTest {
   }
 
   @Test
+  void replicas_have_the_same_values_after_overwrites_and_passes() throws Exception {
+    CommandLineProcess bench =
+        start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertTrue(bench.json().get("largestLogMb").doubleValue() > 0, bench::output);
+    bench.assertNothingLeft();
+  }
+
+  @Test
   void an_unexpected_node_exit_is_reported_with_the_tail_of_its_log() throws Exception {
     CommandLineProcess bench =
         start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");

@@ -59,6 +59,10 @@ final class KafkaBrokers implements Brokers {
         .formatted(id, port(id), controllerPort(id), controllerPort(1), data);
   }
 
+  Path dataOf(int id) {
+    return data.resolve(String.valueOf(id));
+  }
+
   private int controllerPort(int id) {
     return port(IDS.size() + id);
   }

@@ -7,14 +7,22 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/** Compares a partition's replicas, byte for byte, offsets and epochs included. */
+/**
+ * Compares a partition's replicas, byte for byte, offsets and epochs included. Replicas of a
+ * compacted topic remove records at different times, so there it compares the last value of each
+ * key. It needs memory for all keys then, and a topic without aborted transactions.
+ */
 public final class ReplicaContent {
   private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -25,10 +33,14 @@ public final class ReplicaContent {
    */
   public static boolean isIdentical(
       TidemarkClient client, TopicDescription topic, int partition, long end) throws Exception {
-    Set<String> contents = new HashSet<>();
+    Set<Object> contents = new HashSet<>();
+    boolean isCompacted =
+        await(client.admin().describeTopicConfigs(topic.topic()))
+            .getOrDefault("cleanup-policy", "")
+            .contains("compact");
     for (int broker : topic.partitions().get(partition).replicas()) {
       PartitionReader reader = await(client.replicaReader(topic.topic(), partition, broker));
-      contents.add(contentOf(reader, end));
+      contents.add(isCompacted ? valuesOf(reader, end) : contentOf(reader, end));
       reader.close();
     }
     return contents.size() == 1;
@@ -36,19 +48,49 @@ public final class ReplicaContent {
 
   private static String contentOf(PartitionReader reader, long end) throws Exception {
     MessageDigest digest = sha256();
+    long next = read(reader, end, batch -> digest.update(batch.buffer().duplicate()));
+    return next < end
+        ? "incomplete at offset " + next
+        : HexFormat.of().formatHex(digest.digest()) + " up to " + next;
+  }
+
+  private static Object valuesOf(PartitionReader reader, long end) throws Exception {
+    Map<String, String> values = new HashMap<>();
+    long next =
+        read(
+            reader,
+            end,
+            batch ->
+                batch.records().stream()
+                    .filter(it -> !batch.isControl() && it.key() != null && it.offset() < end)
+                    .forEach(
+                        it ->
+                            values.compute(
+                                hashOf(it.key()),
+                                (key, old) ->
+                                    it.value() == null ? null : it.offset() + hashOf(it.value()))));
+    return next < end ? "incomplete at offset " + next : values;
+  }
+
+  private static String hashOf(ByteBuffer bytes) {
+    MessageDigest digest = sha256();
+    digest.update(bytes);
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /** Returns the offset that it has reached. */
+  private static long read(PartitionReader reader, long end, Consumer<RecordBatch> each)
+      throws Exception {
     long until = System.nanoTime() + CATCH_UP_NANOS;
     long next = 0;
-    while (next < end) {
+    while (next < end && System.nanoTime() <= until) {
       PartitionReader.Batches response = await(reader.fetch(next));
       for (RecordBatch batch : RecordBatches.list(response.records().duplicate())) {
-        digest.update(batch.buffer().duplicate());
+        each.accept(batch);
         next = batch.nextOffset();
       }
-      if (System.nanoTime() > until) {
-        return "incomplete at offset " + next;
-      }
     }
-    return HexFormat.of().formatHex(digest.digest()) + " up to " + next;
+    return next;
   }
 
   private static MessageDigest sha256() {
