@@ -25,7 +25,9 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -131,6 +133,49 @@ class ClientsTest {
       throws Exception {
     assertReadsAndCommits(
         name, () -> Program.start("%s %s %s", command, brokers.bootstrap(), name));
+  }
+
+  /** All run at once, because they must all be at the log's end before it grows. */
+  @Test
+  void every_client_reads_to_the_end_of_a_cleaned_log_and_continues_there() throws Exception {
+    List<String> survivors = CleanedTopic.create(brokers, "cleaned");
+    String where = brokers.bootstrap() + " cleaned";
+    Map<String, Program> clients = new TreeMap<>();
+    try {
+      for (String version : List.of("2.1.1", "2.8.2", "3.9.1", "4.4.0")) {
+        String classPath = "target/clients/%s/*:%s".formatted(version, KafkaTools.classPath());
+        List<String> command = Program.words("kafka/programs/Follow.java %s", where);
+        clients.put(version, Program.java(Program.SMALL, classPath, command));
+      }
+      clients.put("kafkajs", Program.start("node kafka/programs/follow.js %s", where));
+      clients.put(
+          "kafka-python", Program.start("/usr/bin/python3 kafka/programs/follow.py %s", where));
+      // kcat ends only when it has reached the high watermark.
+      for (int bytes : CleanedTopic.FETCH_BYTES) {
+        assertEquals(
+            survivors, Kcat.read(brokers, "cleaned", "-X fetch.message.max.bytes=" + bytes));
+      }
+      awaitValues(clients, survivors);
+      writeNatively("cleaned", List.of("later"), Compression.NONE);
+      awaitValues(clients, Stream.concat(survivors.stream(), Stream.of("later")).toList());
+    } finally {
+      clients.values().forEach(Program::kill);
+    }
+  }
+
+  /** Each client has a consumer for each fetch size, and prints the size before each value. */
+  private static void awaitValues(Map<String, Program> clients, List<String> expected) {
+    for (var client : clients.entrySet()) {
+      Program program = client.getValue();
+      int all = expected.size() * CleanedTopic.FETCH_BYTES.size();
+      List<String> lines = Polling.until(client.getKey(), program::lines, it -> it.size() >= all);
+      for (int bytes : CleanedTopic.FETCH_BYTES) {
+        assertEquals(
+            expected.stream().map(it -> bytes + " " + it).toList(),
+            lines.stream().filter(it -> it.startsWith(bytes + " ")).toList(),
+            client.getKey());
+      }
+    }
   }
 
   @Test

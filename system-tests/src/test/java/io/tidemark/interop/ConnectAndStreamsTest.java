@@ -1,8 +1,10 @@
 package io.tidemark.interop;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.GroupState;
 import io.tidemark.processes.ForkedCluster;
@@ -57,13 +59,11 @@ class ConnectAndStreamsTest {
   }
 
   @Test
-  void both_survive_the_loss_of_their_coordinators_node() throws Exception {
+  void both_survive_the_loss_of_their_coordinators_node_and_restart_from_cleaned_topics()
+      throws Exception {
     try (Program one = worker(restPorts.get(0));
         Program two = worker(restPorts.get(1));
-        Program streams =
-            KafkaTools.start(
-                "kafka/programs/WordCount.java lines counts application.id=%s bootstrap.servers=%s state.dir=%s num.stream.threads=2",
-                STREAMS, brokers.bootstrap(), Program.directory("state"))) {
+        Program streams = wordCount()) {
       awaitMembers(CONNECT, 2);
       awaitMembers(STREAMS, 2);
       addConnector("FileStreamSource", "topic", source);
@@ -78,7 +78,37 @@ class ConnectAndStreamsTest {
       passLines();
       awaitMembers(STREAMS, 2);
       assertTrue(two.process().isAlive() && streams.process().isAlive());
+      two.stop();
     }
+    restartFromCleanedTopics();
+  }
+
+  /** Connectors, the source's position and the counts exist only in compacted topics now. */
+  private void restartFromCleanedTopics() throws Exception {
+    List<String> topics =
+        BlockingCalls.await(brokers.client().admin().listTopics()).keySet().stream()
+            .filter(it -> it.startsWith("connect-") || it.endsWith("-changelog"))
+            .toList();
+    assertEquals(4, topics.size(), topics::toString);
+    for (String topic : topics) {
+      brokers.compact(topic);
+      List<String> keys = Kcat.read(brokers, topic, "-f %k\\n");
+      assertEquals(Set.copyOf(keys).size(), keys.size(), topic + " still has replaced records");
+    }
+    int copied = Kcat.read(brokers, "lines", "").size();
+    try (Program worker = worker(restPorts.get(0));
+        Program streams = wordCount()) {
+      passLines();
+      assertEquals(copied + 100, Kcat.read(brokers, "lines", "").size());
+      assertTrue(worker.process().isAlive() && streams.process().isAlive());
+    }
+  }
+
+  /** It starts without local state. */
+  private Program wordCount() throws Exception {
+    return KafkaTools.start(
+        "kafka/programs/WordCount.java lines counts application.id=%s bootstrap.servers=%s state.dir=%s num.stream.threads=2 session.timeout.ms=10000",
+        STREAMS, brokers.bootstrap(), Program.directory("state"));
   }
 
   private void awaitMembers(String group, int count) throws InterruptedException {

@@ -118,8 +118,18 @@ public final class ForkedCluster implements Brokers {
 
   /** Creates a topic with a replica on each node, and waits until all are in sync. */
   public TopicDescription createTopic(String topic, int partitions) throws Exception {
-    BlockingCalls.await(client().createTopic(topic, partitions, IDS.size(), Map.of()));
+    return createTopic(topic, partitions, Map.of());
+  }
+
+  public TopicDescription createTopic(String topic, int partitions, Map<String, String> configs)
+      throws Exception {
+    BlockingCalls.await(client().createTopic(topic, partitions, IDS.size(), configs));
     return awaitInSync(topic);
+  }
+
+  /** Runs a pass of compaction on each replica, and returns the freed bytes. */
+  public long compact(String topic) throws Exception {
+    return BlockingCalls.await(client().admin().compact(topic)).freedBytes();
   }
 
   public GroupDescription group(String id) throws Exception {
