@@ -83,12 +83,22 @@ class AdminClientTest {
   }
 
   @Test
-  void the_description_says_that_a_compacted_topic_keeps_every_record() throws Exception {
+  void the_description_of_a_compacted_topic_has_the_settings_of_compaction() throws Exception {
     NewTopic topic =
         new NewTopic("table", Optional.empty(), Optional.empty())
-            .configs(Map.of("cleanup.policy", "compact", "retention.ms", "1000"));
+            .configs(
+                Map.of(
+                    "cleanup.policy",
+                    "compact",
+                    "retention.ms",
+                    "1000",
+                    "min.compaction.lag.ms",
+                    "5"));
     Config created = admin.createTopics(List.of(topic)).config("table").get();
-    assertEquals("none (keeps every record)", created.get("tidemark.compaction").value());
+    assertEquals("5", created.get("min.compaction.lag.ms").value());
+    assertEquals("86400000", created.get("delete.retention.ms").value());
+    assertEquals("0.5", created.get("min.cleanable.dirty.ratio").value());
+    assertEquals("9223372036854775807", created.get("max.compaction.lag.ms").value());
     assertEquals("-1", created.get("retention.ms").value());
 
     ConfigResource table = new ConfigResource(ConfigResource.Type.TOPIC, "table");

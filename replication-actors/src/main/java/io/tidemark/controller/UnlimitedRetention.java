@@ -21,12 +21,7 @@ final class UnlimitedRetention {
     boolean unlimited =
         config.retentionBytes() == TopicConfig.UNLIMITED
             && config.retentionMs() == TopicConfig.UNLIMITED;
-    if (TopicConfig.keepsEveryRecord(request.configs())) {
-      effects.add(
-          new Warn(
-              "Topic '%s' asks for compaction, which Tidemark lacks. It keeps every record; watch the free disk space"
-                  .formatted(request.name())));
-    } else if (unlimited && !asked && !warned) {
+    if (unlimited && config.compaction() == null && !asked && !warned) {
       warned = true;
       String message =
           "Topic '%s' keeps its records forever, which fills up the disks. Set %s or %s when you"

@@ -174,7 +174,7 @@ public record TopicConfig(
   }
 
   /** Returns whether these settings ask for compaction instead of retention. */
-  public static boolean keepsEveryRecord(Map<String, String> configs) {
+  public static boolean isOnlyCompacted(Map<String, String> configs) {
     return "compact".equals(configs.get(CLEANUP_POLICY));
   }
 

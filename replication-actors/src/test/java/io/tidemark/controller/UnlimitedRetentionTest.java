@@ -30,9 +30,11 @@ class UnlimitedRetentionTest {
   }
 
   @Test
-  void a_topic_with_a_limit_or_with_unlimited_retention_by_choice_is_not_warned_of() {
+  void
+      a_topic_with_a_limit_with_compaction_or_with_unlimited_retention_by_choice_is_not_warned_of() {
     create("clicks", Map.of(TopicConfig.RETENTION_TIME, "7 d"));
     create("orders", Map.of(TopicConfig.RETENTION_TIME, "unlimited"));
+    create("prices", Map.of(TopicConfig.CLEANUP_POLICY, "compact"));
 
     assertEquals(List.of(), controller.warnings);
   }

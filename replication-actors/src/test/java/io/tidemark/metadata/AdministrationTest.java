@@ -121,7 +121,7 @@ class AdministrationTest {
   }
 
   @Test
-  void compaction_keeps_every_record_until_the_setting_is_reset() {
+  void compaction_suspends_the_retention_until_the_setting_is_reset() {
     succeeds(set("retention-time", "1 s"));
     succeeds(set("cleanup-policy", "compact"));
     assertEquals(TopicConfig.UNLIMITED, config().retentionMs());

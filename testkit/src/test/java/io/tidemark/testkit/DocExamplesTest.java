@@ -23,6 +23,7 @@ class DocExamplesTest {
 
   @ParameterizedTest
   @CsvSource({
+    "compaction.md, CompactionExamplesTest, 6",
     "operating.md, OperatingExamplesTest, 7",
     "producing.md, ProducingExamplesTest, 8",
     "transactions.md, TransactionsExamplesTest, 3",

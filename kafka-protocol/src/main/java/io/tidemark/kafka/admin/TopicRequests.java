@@ -287,7 +287,7 @@ public final class TopicRequests {
           result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
     }
     Topic known = broker.image().topicsById().get(id.topicId());
-    if (known != null && TopicConfig.keepsEveryRecord(known.allConfigs())) {
+    if (known != null && TopicConfig.isOnlyCompacted(known.allConfigs())) {
       return CompletableFuture.completedFuture(result.setErrorCode(Errors.POLICY_VIOLATION.code()));
     }
     var done = new CompletableFuture<DeleteRecordsPartitionResult>();

@@ -27,9 +27,6 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
  * names and units.
  */
 final class TopicSettings {
-  /** Not a setting, but a notice in the description of a topic that asks for compaction. */
-  private static final String COMPACTION = "tidemark.compaction";
-
   /** Not a setting, but a notice that lists the topic's own settings that change nothing. */
   private static final String WITHOUT_EFFECT = "tidemark.without.effect";
 
@@ -132,7 +129,7 @@ final class TopicSettings {
    * @throws ConfigException when Kafka would reject the value
    */
   static void put(String name, String value, Map<String, String> configs) {
-    if (value == null || name.equals(COMPACTION) || name.equals(WITHOUT_EFFECT)) {
+    if (value == null || name.equals(WITHOUT_EFFECT)) {
       return;
     }
     Definition definition = DEFINITIONS.get(name);
@@ -195,11 +192,6 @@ final class TopicSettings {
       // As a default, so that tools do not copy it or try to remove it.
       all.add(
           entry(WITHOUT_EFFECT, String.join(",", ignored), Type.LIST, ConfigSource.DEFAULT_CONFIG)
-              .setReadOnly(true));
-    }
-    if (TopicConfig.keepsEveryRecord(topic.configs())) {
-      all.add(
-          entry(COMPACTION, "none (keeps every record)", Type.STRING, ConfigSource.TOPIC_CONFIG)
               .setReadOnly(true));
     }
     return all;

@@ -107,7 +107,7 @@ public final class DiskSpace {
     if (!warned) {
       warned = true;
       LOG.warn(
-          "Disk of {} is nearly full: {} MiB are free. Topics with cleanup.policy=compact or without a retention keep every record; delete records or add space",
+          "Disk of {} is nearly full: {} MiB are free. Topics without a retention or compaction keep every record; delete records or add space",
           directory,
           free / MIB);
     }

@@ -1,0 +1,324 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.TestNodes.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.Done;
+import akka.actor.typed.ActorSystem;
+import akka.stream.javadsl.Sink;
+import io.tidemark.client.CompactionResult;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.GroupDescription;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerException;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.Table;
+import io.tidemark.client.TableChange;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicException;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.SerializationException;
+import io.tidemark.serialization.Serializer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The examples of docs/compaction.md, and what it promises about tables, on three nodes. */
+@Timeout(180)
+class CompactionExamplesTest {
+  @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
+
+  private static final Map<String, String> COMPACT =
+      Map.of("cleanup-policy", "compact", "delete.retention.ms", "0");
+
+  private final TidemarkClient tidemark = TIDEMARK.client();
+  private final ActorSystem<Void> system = TIDEMARK.system();
+  private final ProducerSettings<String, String> writing =
+      ProducerSettings.create(tidemark, Serializer.string(), Serializer.string());
+  private final ConsumerSettings<String, String> reading =
+      ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.string());
+  private final Producer<String, String> producer = Producer.create(writing);
+  private final Map<String, String> shown = new ConcurrentHashMap<>();
+
+  private void put(String topic, String key, String value) {
+    await(producer.send(new ProducerRecord<>(topic, key, value)));
+  }
+
+  private void show(String key, String value) {
+    shown.compute(key, (same, old) -> value);
+  }
+
+  private static <K, V> Map<K, V> contentOf(Table<K, V> table) {
+    await(table.caughtUp());
+    return table.snapshot();
+  }
+
+  private static List<String> valuesOf(String topic) {
+    return TIDEMARK.read(topic, Deserializer.string(), IsolationLevel.READ_COMMITTED);
+  }
+
+  private static Throwable failureOf(CompletionStage<?> stage) {
+    return assertThrows(CompletionException.class, stage.toCompletableFuture()::join).getCause();
+  }
+
+  /** One pass removes the older values, and a later one their tombstones. */
+  private void removeTombstones(String topic) {
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              await(tidemark.admin().compact(topic));
+              return !valuesOf(topic).contains(null);
+            });
+  }
+
+  @Test
+  void a_table_has_the_last_value_of_each_key_and_a_pass_frees_the_others() {
+    tidemark.createTopic("prices", 3, 3, Map.of("cleanup-policy", "compact"));
+
+    producer.send(new ProducerRecord<>("prices", "tea", "2.50"));
+    producer.send(new ProducerRecord<>("prices", "tea", "2.80")); // replaces 2.50
+    producer.send(new ProducerRecord<>("prices", "cocoa", "3.10"));
+    producer.send(new ProducerRecord<>("prices", "cocoa", null)); // a tombstone: deletes the key
+    await(producer.flush());
+
+    Table<String, String> prices =
+        Table.of(
+            ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.string()),
+            "prices");
+
+    CompletionStage<Optional<String>> tea = prices.caughtUp().thenApply(done -> prices.get("tea"));
+
+    CompletionStage<Done> changes =
+        prices.changes().runForeach(change -> show(change.key(), change.value()), system);
+
+    assertEquals(Optional.of("2.80"), await(tea));
+    put("prices", "milk", "1.20");
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> shown.equals(Map.of("tea", "2.80", "milk", "1.20")));
+
+    CompletionStage<CompactionResult> pass = tidemark.admin().compact("prices");
+
+    assertEquals(9, await(pass).replicas().size());
+    assertEquals(List.of(), await(pass).skipped());
+    assertTrue(await(pass).freedBytes() > 0, await(pass)::toString);
+    assertEquals(3, valuesOf("prices").size());
+    prices.close();
+    await(changes);
+    assertThrows(IllegalStateException.class, () -> prices.get("tea"));
+  }
+
+  @Test
+  void a_topic_gets_a_deadline_for_erasure() {
+    TIDEMARK.createTopic("customers", 1);
+    put("customers", "customer-7", "Ada Lovelace");
+    assertTrue(
+        assertInstanceOf(TopicException.class, failureOf(tidemark.admin().compact("customers")))
+            .getMessage()
+            .contains("its cleanup-policy is 'delete'"));
+
+    Map<String, String> erasure =
+        Map.of(
+            "cleanup-policy",
+            "compact",
+            "max.compaction.lag.ms",
+            String.valueOf(Duration.ofDays(7).toMillis()));
+    CompletionStage<Void> changed =
+        tidemark.admin().alterTopicConfigs("customers", erasure, List.of());
+
+    await(changed);
+
+    CompletionStage<Boolean> isErased =
+        producer
+            .send(new ProducerRecord<>("customers", "customer-7", null))
+            .thenCompose(written -> tidemark.admin().compact("customers"))
+            .thenApply(result -> result.skipped().isEmpty());
+
+    assertTrue(await(isErased));
+    assertEquals(1, valuesOf("customers").size());
+    assertNull(valuesOf("customers").get(0));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NONE", "ZSTD"})
+  void a_record_without_a_key_is_rejected(Compression compression) {
+    String topic = "keys-" + compression;
+    TIDEMARK.createTopic(topic, 1, COMPACT);
+    var compressing = Producer.create(writing.withCompression(compression));
+    var failure =
+        assertInstanceOf(
+            ProducerException.class, failureOf(compressing.send(new ProducerRecord<>(topic, "1"))));
+    assertEquals(ErrorCode.INVALID_RECORD, failure.error());
+    assertTrue(failure.getMessage().matches(".*" + topic + ".*compacted.*no key.*"), topic);
+    await(compressing.send(new ProducerRecord<>(topic, "", "2")));
+    assertEquals(List.of("2"), valuesOf(topic));
+  }
+
+  @Test
+  void a_table_shows_only_committed_transactions() {
+    TIDEMARK.createTopic("balances", 1, COMPACT);
+    put("balances", "alice", "100");
+    var bank = Producer.create(writing.withTransactionalId("bank"));
+    CompletableFuture<Void> body = new CompletableFuture<>();
+    CompletableFuture<Object> written = new CompletableFuture<>();
+    var aborted =
+        bank.transactAsync(
+            it -> {
+              it.send(new ProducerRecord<>("balances", "alice", "0")).thenAccept(written::complete);
+              return body;
+            });
+    await(written);
+    try (var table = Table.of(reading, "balances")) {
+      assertEquals(Map.of("alice", "100"), contentOf(table));
+      body.completeExceptionally(new IllegalStateException("no cover"));
+      await(aborted);
+      await(bank.transact(it -> it.send(new ProducerRecord<>("balances", "bob", "5"))));
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> contentOf(table).equals(Map.of("alice", "100", "bob", "5")));
+    }
+  }
+
+  @Test
+  void a_table_follows_added_partitions_and_a_topic_that_is_created_again() {
+    TIDEMARK.createTopic("stock", 1, COMPACT);
+    await(producer.send(new ProducerRecord<>("stock", 0, "cups", "1")));
+    try (var table = Table.of(reading, "stock")) {
+      assertEquals(Map.of("cups", "1"), contentOf(table));
+      await(tidemark.admin().createPartitions("stock", 2, List.of()));
+      await(Producer.create(writing).send(new ProducerRecord<>("stock", 1, "cups", "2")));
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> table.snapshot().equals(Map.of("cups", "2")));
+
+      await(tidemark.admin().deleteTopic("stock"));
+      TIDEMARK.createTopic("stock", 1, COMPACT);
+      await(Producer.create(writing).send(new ProducerRecord<>("stock", 0, "pots", "3")));
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> contentOf(table).equals(Map.of("pots", "3")));
+    }
+  }
+
+  @Test
+  void a_table_that_was_too_slow_for_a_tombstone_deletes_the_key() throws Exception {
+    TIDEMARK.createTopic("sessions", 1, COMPACT);
+    put("sessions", "ended", "1");
+    CountDownLatch hangs = new CountDownLatch(1);
+    CountDownLatch goesOn = new CountDownLatch(1);
+    Deserializer<String> slow =
+        (topic, data) -> {
+          String value = Deserializer.string().deserialize(topic, data);
+          if (value.equals("hang")) {
+            hangs.countDown();
+            goesOn.await();
+          }
+          return value;
+        };
+    var settings = ConsumerSettings.create(tidemark, Deserializer.string(), slow);
+    try (var table = Table.of(settings.withFetchMaxBytes(1_024), "sessions")) {
+      assertEquals(Map.of("ended", "1"), contentOf(table));
+      put("sessions", "open", "hang");
+      hangs.await();
+      // The table fetches one answer ahead, and this record fills it.
+      put("sessions", "open", "x".repeat(2_000));
+      put("sessions", "ended", null);
+      put("sessions", "open", "2");
+      removeTombstones("sessions");
+      goesOn.countDown();
+      assertEquals(Map.of("open", "2"), contentOf(table));
+    } finally {
+      goesOn.countDown();
+    }
+  }
+
+  @Test
+  void a_bad_value_fails_a_table_or_deletes_its_key() {
+    TIDEMARK.createTopic("counts", 1, COMPACT);
+    List.of("1", "many").forEach(value -> put("counts", "a", value));
+    put("counts", "b", "2");
+    var numbers =
+        ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.json(Integer.class));
+    assertInstanceOf(
+        SerializationException.class, failureOf(Table.of(numbers, "counts").caughtUp()).getCause());
+    try (var table = Table.of(numbers.withBadRecords(ConsumerSettings.BadRecords.SKIP), "counts")) {
+      assertEquals(new TableChange<>("b", 2), await(table.changes().runWith(Sink.head(), system)));
+      assertEquals(Map.of("b", 2), contentOf(table));
+    }
+    var arrays = ConsumerSettings.create(tidemark, Deserializer.bytes(), Deserializer.string());
+    assertTrue(failureOf(Table.of(arrays, "counts").caughtUp()).getMessage().contains("arrays"));
+  }
+
+  @Test
+  void a_consumer_that_has_read_everything_has_no_lag() {
+    TIDEMARK.createTopic("seats", 1, COMPACT);
+    put("seats", "1A", "Ada");
+    put("seats", "1B", "Bob");
+    put("seats", "1B", null);
+    removeTombstones("seats");
+    TopicPartition seats = new TopicPartition("seats", 0);
+    var last =
+        Consumer.plainSource(reading, Subscriptions.assignmentFromEarliest(seats))
+            .runWith(Sink.head(), system);
+    assertEquals(3, await(last).nextOffset());
+    // Kafka's consumers may commit the offset after their last record.
+    Map<Long, Long> lags = new HashMap<>();
+    for (long offset : List.of(0L, 1L)) {
+      await(tidemark.admin().setGroupOffsets("boarding", Map.of(seats, offset)));
+      lags.put(
+          offset,
+          await(tidemark.admin().describeGroup("boarding").thenApply(GroupDescription::lag)));
+    }
+    assertEquals(Map.of(0L, 3L, 1L, 0L), lags);
+  }
+
+  @Test
+  @Tag("long")
+  void a_pass_skips_a_dead_node_and_a_table_survives_its_leaders_death_and_return() {
+    TIDEMARK.createTopic("rooms", 1, COMPACT);
+    put("rooms", "101", "Ada");
+    try (var table = Table.of(reading, "rooms")) {
+      assertEquals(Map.of("101", "Ada"), contentOf(table));
+      int dead = TIDEMARK.leader("rooms", 0);
+      TIDEMARK.kill(dead);
+      try {
+        put("rooms", "101", null);
+        put("rooms", "102", "Bob");
+        var skipped = await(tidemark.admin().compact("rooms")).skipped();
+        assertEquals(List.of(dead), skipped.stream().map(it -> it.broker()).toList());
+        removeTombstones("rooms");
+      } finally {
+        TIDEMARK.restart(dead);
+        TIDEMARK.awaitInSync("rooms");
+      }
+      await(tidemark.admin().electPreferredLeader("rooms", 0));
+      assertEquals(Map.of("102", "Bob"), contentOf(table));
+    }
+  }
+}
