@@ -32,6 +32,9 @@ final class FetchRound {
 
   private static final int MAX_WAIT_MS = 30_000;
 
+  /** kafka-python 2.0 uses this version, and crashes at batches that have no record at all. */
+  private static final int NEEDS_RECORDS_VERSION = 4;
+
   private final BrokerApi broker;
   private final Caller caller;
   private final FetchRequestData request;
@@ -144,6 +147,10 @@ final class FetchRound {
   }
 
   private void read(PartitionFetch fetch, int maxWaitMs, int minBytes, Runnable then) {
+    read(fetch, fetch.asked().fetchOffset(), maxWaitMs, minBytes, then);
+  }
+
+  private void read(PartitionFetch fetch, long from, int maxWaitMs, int minBytes, Runnable then) {
     int largest = Math.min(maxBytes - found, fetch.asked().partitionMaxBytes());
     broker.ask(
         caller,
@@ -155,7 +162,7 @@ final class FetchRound {
             minBytes,
             fetch.id(),
             fetch.asked().currentLeaderEpoch(),
-            fetch.asked().fetchOffset(),
+            from,
             -1,
             fetch.asked().lastFetchedEpoch(),
             -1,
@@ -163,9 +170,14 @@ final class FetchRound {
             -1,
             request.rackId(),
             isolation,
-            !mustSeeBatches(),
+            !mustSeeBatches() && version > NEEDS_RECORDS_VERSION,
             true),
         fetched -> {
+          long next = version > NEEDS_RECORDS_VERSION ? from : afterEmptyBatches(fetched, from);
+          if (next > from) {
+            then(() -> read(fetch, next, Math.min(maxWaitMs, leftMs()), minBytes, then));
+            return;
+          }
           // Only the first batch of a response may exceed the limits.
           boolean fits = found == 0 || fetched.sizeInBytes() <= largest;
           FetchResponse taken =
@@ -175,6 +187,14 @@ final class FetchRound {
           hasNews |= isNews(fetch.response()) || !fits || hasMore(fetched);
           then.run();
         });
+  }
+
+  /** Returns {@code from} unless compaction has removed all records of the answer's batches. */
+  private static long afterEmptyBatches(FetchResponse fetched, long from) {
+    List<RecordBatch> batches = RecordBatches.list(fetched.records());
+    return batches.isEmpty() || batches.stream().anyMatch(it -> it.recordCount() > 0)
+        ? from
+        : batches.get(batches.size() - 1).nextOffset();
   }
 
   /** Batches that go from a file to the socket do not show where they end. */
