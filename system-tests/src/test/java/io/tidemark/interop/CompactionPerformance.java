@@ -36,7 +36,7 @@ public final class CompactionPerformance {
 
   private CompactionPerformance() {}
 
-  /** Takes the number of rounds with a million keys. With 0, it runs only the other loads. */
+  /** Takes the number of rounds with a million keys. With 0, Tidemark alone runs the other loads. */
   public static void main(String[] args) throws Exception {
     // The heap shows that the memory does not grow with the keys. Kafka's map alone has 128 MiB.
     List<String> options = List.of("-Xms128m", "-Xmx128m", "-Dtidemark.replication.flush=os");
@@ -51,9 +51,10 @@ public final class CompactionPerformance {
             compact(tidemark, OVERWRITES);
           }
         }
+      } else {
+        compact(tidemark, ALL_DIFFERENT);
+        compact(tidemark, MANY_KEYS);
       }
-      compact(tidemark, ALL_DIFFERENT);
-      compact(tidemark, MANY_KEYS);
     }
   }
 
