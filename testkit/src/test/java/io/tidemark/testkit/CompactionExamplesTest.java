@@ -154,13 +154,13 @@ class CompactionExamplesTest {
 
     await(changed);
 
-    CompletionStage<Boolean> isErased =
+    CompletionStage<Boolean> ranEverywhere =
         producer
             .send(new ProducerRecord<>("customers", "customer-7", null))
             .thenCompose(written -> tidemark.admin().compact("customers"))
             .thenApply(result -> result.skipped().isEmpty());
 
-    assertTrue(await(isErased));
+    assertTrue(await(ranEverywhere));
     assertEquals(1, valuesOf("customers").size());
     assertNull(valuesOf("customers").get(0));
   }

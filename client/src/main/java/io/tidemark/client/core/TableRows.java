@@ -76,9 +76,11 @@ public final class TableRows<K, V> {
   Map<K, V> apply(Fetch<K, V> fetch) {
     Progress read = partitions.get(fetch.partition());
     Log log = fetch.log();
+    // A copied log knows no cleaned end. But tombstones expire only after their older records.
+    long cleanedEnd = Math.max(log.cleanedEnd(), log.tombstonesRemovedBelow());
     Map<K, V> changes = new LinkedHashMap<>();
     for (Row<K, V> row : fetch.rows()) {
-      read.leastCleanedEnd = Math.min(read.leastCleanedEnd, log.cleanedEnd());
+      read.leastCleanedEnd = Math.min(read.leastCleanedEnd, cleanedEnd);
       if (rows.merge(row.key(), row, (old, it) -> it.replaces(old) ? it : old) == row) {
         changes.put(row.key(), row.value());
       }

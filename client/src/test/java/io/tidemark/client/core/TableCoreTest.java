@@ -85,6 +85,14 @@ class TableCoreTest {
   }
 
   @Test
+  void a_table_loads_from_a_replica_that_has_copied_a_cleaned_log() {
+    beginLoad(21);
+    Log copied = new Log(0, 0, 10);
+    read(0, "a", "1", copied);
+    assertEquals(new Loaded<>(Map.of("a", "1", "b", "2")), read(20, "b", "2", copied).get(0));
+  }
+
+  @Test
   void a_topic_that_is_created_again_is_loaded_again() {
     beginLoad(0);
     core.secondPassed();
