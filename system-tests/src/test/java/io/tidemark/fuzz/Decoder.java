@@ -38,9 +38,7 @@ public enum Decoder {
 
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  /** It includes the classes that the first input loads. */
-  private static final long CONSTANT_BYTES = 64 << 20;
-
+  private static final long CONSTANT_BYTES = 32 << 20;
   private static final long BYTES_PER_BYTE = 1_024;
 
   private interface Reader {
@@ -59,18 +57,23 @@ public enum Decoder {
       return;
     }
     Decoder decoder = values()[(input[0] & 0xff) % values().length];
+    long allowed = CONSTANT_BYTES + BYTES_PER_BYTE * input.length;
+    // The first attempt may also load and instrument classes.
+    if (decoder.allocatedFor(input) > allowed && decoder.allocatedFor(input) > allowed) {
+      throw new AssertionError(decoder + " takes more than " + allowed + " bytes");
+    }
+  }
+
+  private long allocatedFor(byte[] input) throws IOException {
     long before = THREADS.getCurrentThreadAllocatedBytes();
     try {
-      decoder.reader.read(Arrays.copyOfRange(input, 1, input.length));
+      reader.read(Arrays.copyOfRange(input, 1, input.length));
     } catch (IllegalArgumentException | CorruptRecordException | RecordTooLargeException rejected) {
       if (rejected.getMessage() == null) {
-        throw new AssertionError(decoder + " gives no reason", rejected);
+        throw new AssertionError(this + " gives no reason", rejected);
       }
     }
-    long bytes = THREADS.getCurrentThreadAllocatedBytes() - before;
-    if (bytes > CONSTANT_BYTES + BYTES_PER_BYTE * input.length) {
-      throw new AssertionError("%s took %d bytes for %d".formatted(decoder, bytes, input.length));
-    }
+    return THREADS.getCurrentThreadAllocatedBytes() - before;
   }
 
   byte[] input(ByteBuffer bytes) {
