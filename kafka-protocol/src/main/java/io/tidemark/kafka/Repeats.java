@@ -11,7 +11,8 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -22,7 +23,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * answer has each part of the cluster's state at most once. Clients look up answers by their names.
  */
 final class Repeats {
-  private static final int MAX_FILTERS = 100;
+  private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
 
   /** The partitions that were named, by the topic's name and id. */
   private final Map<String, Set<Integer>> seen = new HashMap<>();
@@ -58,10 +59,19 @@ final class Repeats {
       keepFirst(data.transactionalIds(), it -> it);
     } else if (request instanceof DescribeConfigsRequestData data) {
       keepFirst(data.resources(), it -> it.resourceType() + " " + it.resourceName());
-    } else if (request instanceof ListGroupsRequestData data
-        && data.statesFilter().size() + data.typesFilter().size() > MAX_FILTERS) {
-      // Each group is compared with each of them.
-      throw new InvalidRequestException("a listing has more than " + MAX_FILTERS + " filters");
+    } else if (request instanceof LeaveGroupRequestData data) {
+      limit(data.groupId(), data.members().size());
+    } else if (request instanceof OffsetDeleteRequestData data) {
+      limit(data.groupId(), data.topics().size());
+    }
+  }
+
+  /** Each entry becomes a request of its own, which repeats the group's id. */
+  private static void limit(String groupId, int entries) {
+    if ((long) groupId.length() * entries > MAX_REPEATED_CHARACTERS) {
+      throw new InvalidRequestException(
+          "%d entries are too many for a group id of %d characters"
+              .formatted(entries, groupId.length()));
     }
   }
 

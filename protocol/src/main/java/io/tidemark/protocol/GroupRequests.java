@@ -40,9 +40,6 @@ public final class GroupRequests {
 
   /** Null when the request has a valid group ID, or needs none. */
   public static GroupResponse refuseId(GroupRequest request) {
-    if (request instanceof GroupRequest.OfPrincipal signed) {
-      return refuseId(signed.request());
-    }
     String id = request.groupId();
     return id != null && TextSize.of(id) <= MAX_ID_BYTES && !(id.isEmpty() && needsId(request))
         ? null

@@ -105,9 +105,9 @@ public final class ConsumerHeartbeats {
     }
     List<String> topics =
         image.topicsByName().keySet().stream()
-            .filter(ClientPattern.compile(assigned.pattern()))
             .filter(it -> !TopicName.isInternal(it))
             .filter(it -> broker.allows(caller, Access.topic(Operation.DESCRIBE, it)))
+            .filter(ClientPattern.compile(assigned.pattern()))
             .sorted()
             .toList();
     groups.ask(
