@@ -64,5 +64,24 @@
         </dependency>
       </dependencies>
     </profile>
+    <!-- MirrorMaker 2 uses internal classes of Connect, so all of its jars need its version. -->
+    <profile>
+      <id>mirror</id>
+      <properties>
+        <kafka.version>4.3.0</kafka.version>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>connect-mirror</artifactId>
+          <version>${kafka.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>connect-runtime</artifactId>
+          <version>${kafka.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
   </profiles>
 </project>

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -31,5 +32,17 @@ class ProducersOfPrincipalsTest {
     assertInstanceOf(ProducerStates.Verdict.Duplicate.class, states.check(victim));
     assertFalse(states.asMap().containsKey(ProducerIds.of(2, 1)));
     assertTrue(states.asMap().size() <= ProducerStates.MAX_PRODUCERS);
+  }
+
+  /** Each search passes over all producers, which takes a millisecond. */
+  @Test
+  void a_full_log_makes_room_for_a_hundred_new_producers_with_one_search() {
+    ProducerStates states = ProducerStates.EMPTY;
+
+    for (int i = 0; i <= ProducerStates.MAX_PRODUCERS; i++) {
+      states = states.append(batchOf(1, i), i, i);
+    }
+
+    assertEquals(ProducerStates.MAX_PRODUCERS - 100 + 1, states.asMap().size());
   }
 }
