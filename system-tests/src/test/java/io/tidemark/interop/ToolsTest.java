@@ -73,7 +73,8 @@ class ToolsTest {
     assertEquals(Numbers.from(11, 100), consume(90, from));
 
     String jars = Program.start("../tools/kafka/fetch mirror").result().get(0);
-    var command = Program.words("org.apache.kafka.connect.mirror.MirrorMaker %s", documentedSettings());
+    var command =
+        Program.words("org.apache.kafka.connect.mirror.MirrorMaker %s", documentedSettings());
     try (Program mirror = Program.java(Program.SMALL, jars, command)) {
       Polling.until(
           "the translated offset",
