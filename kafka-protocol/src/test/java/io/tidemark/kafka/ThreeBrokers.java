@@ -89,25 +89,25 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
     if (isKafka()) {
       ports = List.of(REFERENCE.split(",")).stream().map(Integer::valueOf).toList();
     } else {
-      ports = portsThatEndInIds();
+      ports = consecutivePorts();
       kit =
           TidemarkTestKit.threeNodes()
               .withSettings(
                   """
-                  tidemark.kafka.port = "%d"${?tidemark.broker.id}
+                  tidemark.kafka.port = %d
                   tidemark.controller.leader-balance-interval = 1h
                   """
-                      .formatted(ports.get(0) / 10))
+                      .formatted(ports.get(0)))
               .withSettings(settings)
               .start();
     }
     admin = Clients.admin(ports.get(0), withAllPorts());
   }
 
-  /** All nodes have the same settings, so each one appends its id to the same digits. */
-  private static List<Integer> portsThatEndInIds() {
+  /** The test kit gives the port in its settings to node 1, and the next ones to the others. */
+  private static List<Integer> consecutivePorts() {
     while (true) {
-      int base = FreePorts.find(1).get(0) / 10 * 10;
+      int base = FreePorts.find(1).get(0);
       List<Integer> found = IDS.stream().map(id -> base + id).toList();
       if (found.stream().allMatch(ThreeBrokers::isFree)) {
         return found;
