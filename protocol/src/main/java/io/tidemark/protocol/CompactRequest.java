@@ -6,7 +6,8 @@ import io.tidemark.protocol.FetchResponse.CurrentLeader;
 
 /**
  * Asks one replica, leader or follower, to clean its own log now. The answer comes when the pass
- * has ended, which can take minutes. A repeated request waits for the same pass.
+ * has ended, which can take minutes. Only a pass that began after the log's last record
+ * answers it.
  *
  * @param leaderEpoch not checked, because every replica cleans by itself
  */

@@ -36,12 +36,17 @@ final class Compaction {
   private static final int MAX_WAITING = 100;
   private static final long NOT_DUE = Long.MAX_VALUE;
 
+  /**
+   * @param endOffset the log's end when it came. A pass that began earlier may miss a tombstone
+   */
+  private record Request(long token, long endOffset) {}
+
   private final LogWriter writer;
   private final CleanerTurn turn;
   private final long checkIntervalMs;
 
-  /** The tokens of the requests that wait for a pass. */
-  private final Deque<Long> waiting = new ArrayDeque<>();
+  /** The requests that wait for a pass, oldest first. */
+ private final Deque<Request> waiting = new ArrayDeque<>();
 
   private final CatchUpWatch catchUps = new CatchUpWatch();
 
@@ -149,7 +154,7 @@ final class Compaction {
     if (waiting.size() == MAX_WAITING) {
       answer(waiting.poll(), ErrorCode.REQUEST_TIMED_OUT, "the pass has not ended yet", 0, step);
     }
-    waiting.add(token);
+    waiting.add(new Request(token, writer.log().endOffset()));
     nextCheckNanos = step.now();
   }
 
@@ -203,10 +208,8 @@ final class Compaction {
     }
     boolean inSync = view.state().isr().containsAll(view.state().replicas());
     boolean needsSpace = disk.nearlyFull() || disk.freeBytes() < 2 * at.log().liveBytes();
-    boolean mayWait =
-        !needsSpace
-            && (!schedule.isUrgent(at) || catchUps.isAnyAdvancing(at.now()))
-            && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+    boolean waitsForDown = schedule.mayWait(at) && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
+    boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(at.now()));
     return !inSync && mayWait ? "a replica is out of sync" : null;
   }
 
@@ -243,6 +246,7 @@ final class Compaction {
       // Other records will get the offsets that the last mark has seen.
       schedule.forget(writer.log());
       unstableOffset = 0;
+ fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has truncated its log", step);
     }
   }
 
@@ -258,7 +262,7 @@ final class Compaction {
       step.add(
           new ReplicaEffect.Report(
               false, "a cleaning pass freed %d bytes".formatted(done.freedBytes())));
-      while (passIsRequested && !waiting.isEmpty()) {
+      while (passIsRequested && !waiting.isEmpty() && waiting.peek().endOffset() <= done.seenTo()) {
         answer(waiting.poll(), ErrorCode.NONE, "", done.freedBytes(), step);
       }
     } else if (outcome instanceof Outcome.Failed failed) {
@@ -329,9 +333,8 @@ final class Compaction {
     }
   }
 
-  private void answer(long token, ErrorCode error, String reason, long freedBytes, Step step) {
+  private void answer(Request request, ErrorCode error, String reason, long freedBytes, Step step) {
     CurrentLeader leader = new CurrentLeader(view.state().leader(), view.state().leaderEpoch());
-    step.answer(
-        token, new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
+    step.answer(request.token(), new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
   }
 }

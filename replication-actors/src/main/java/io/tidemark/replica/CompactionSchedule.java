@@ -91,8 +91,16 @@ final class CompactionSchedule {
         || tombstonesAreDue(at);
   }
 
-  /** Returns whether a pass must not wait for replicas that are down. */
-  boolean isUrgent(Moment at) {
+  /**
+   * Returns whether a due pass may wait for replicas that are down. The first one after a start may,
+   * because the next node of a rolling restart would otherwise have to copy the log.
+   */
+  boolean mayWait(Moment at) {
+    return !isUrgent(at) || markedAt == NEVER && at.now() - createdAt < periodMs();
+  }
+
+  /** Returns whether the maximum lag requires a pass. */
+  private boolean isUrgent(Moment at) {
     if (!settings.hasMaxLag() || at.now() - markedAt < periodMs()) {
       return false;
     }

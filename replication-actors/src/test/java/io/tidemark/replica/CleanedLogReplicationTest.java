@@ -290,4 +290,20 @@ class CleanedLogReplicationTest {
       }
     }
   }
+
+  @Test
+  void a_node_that_restarts_with_a_long_maximum_lag_waits_for_the_next_node_of_a_rolling_restart() {
+    leaveBehind("other=1");
+    partition.write("gone=2");
+    scenario.ruledBy(CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 7 * DAY), 1 << 20, false));
+    scenario.crash(A);
+    scenario.restart(A);
+
+    partition.pass(600_000);
+    partition.pass(600_000);
+    assertEquals(0, partition.log(A).cleaning().end());
+    partition.pass(3_600_000);
+
+    assertEquals(4, partition.log(A).cleaning().end());
+  }
 }

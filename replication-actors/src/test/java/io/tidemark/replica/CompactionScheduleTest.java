@@ -243,6 +243,37 @@ class CompactionScheduleTest {
   }
 
   @Test
+  void a_request_is_not_answered_by_a_pass_that_began_before_its_tombstone() {
+    partition.write("a=1", "b=1", "a=");
+    partition.scenario.cleanersHold = true;
+    long first = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.scenario.replica(1).cleaning != null);
+    partition.write("b=");
+    partition.scenario.cleanersHold = false;
+
+    partition.compact(1);
+
+    assertEquals(ErrorCode.NONE, partition.scenario.compacted(first).error());
+    assertEquals("2:a= 3:b=", partition.records(1));
+  }
+
+  @Test
+  void c09_a_sweep_stops_as_soon_as_its_remaining_survivors_no_longer_fit() {
+    writeKeys(0, 40);
+    writeKeys(0, 40);
+    long token = partition.scenario.compact(1);
+    partition.runUntil(() -> partition.log(1).cleaning().running() != null);
+    long started = partition.log(1).sequenceNr();
+    partition.runUntil(() -> partition.log(1).sequenceNr() > started);
+
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(1_000, false);
+    partition.scenario.settle();
+
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, partition.scenario.compacted(token).error());
+    assertEquals(started + 2, partition.log(1).sequenceNr());
+  }
+
+  @Test
   void a_pass_pauses_for_as_long_as_its_last_step_took() {
     partition.write("a=1");
     partition.scenario.cleanersHold = true;
