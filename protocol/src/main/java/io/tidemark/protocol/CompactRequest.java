@@ -6,8 +6,7 @@ import io.tidemark.protocol.FetchResponse.CurrentLeader;
 
 /**
  * Asks one replica, leader or follower, to clean its own log now. The answer comes when the pass
- * has ended, which can take minutes. Only a pass that began after the log's last record
- * answers it.
+ * has ended, which can take minutes. Only a pass that began after the log's last record answers it.
  *
  * @param leaderEpoch not checked, because every replica cleans by itself
  */

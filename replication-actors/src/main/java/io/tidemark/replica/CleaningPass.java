@@ -42,9 +42,9 @@ final class CleaningPass {
   sealed interface Outcome {
     /**
      * @param freedBytes 0 if the pass did not sweep
- * @param seenTo the log's end when the pass began; −1 if another pass must continue its work
- */
- record Done(long freedBytes, long seenTo) implements Outcome {}
+     * @param seenTo the log's end when the pass began; −1 if another pass must continue its work
+     */
+    record Done(long freedBytes, long seenTo) implements Outcome {}
 
     record Failed(String reason) implements Outcome {}
 
@@ -69,9 +69,8 @@ final class CleaningPass {
   private Cleaner cleaner;
   private Marked marked;
 
- /** The estimated size of the survivors that are not written yet. */
- private long unwritten;
-
+  /** The estimated size of the survivors that are not written yet. */
+  private long unwritten;
 
   /** Null while the pass runs. */
   private Outcome outcome;
@@ -116,7 +115,9 @@ final class CleaningPass {
     } else if (event instanceof LogEvent.BatchesCleaned
         && log.cleaning().pass() == log.sequenceNr()) {
       schedule.passEnded(began, marked, true);
-      outcome = new Outcome.Done(Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end);
+      outcome =
+          new Outcome.Done(
+              Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end);
     } else if (phase != Phase.STARTING && log.cleaning().running() == null) {
       outcome = new Outcome.Obsolete();
     } else if (event instanceof LogEvent.BatchesCleaned) {
@@ -192,12 +193,12 @@ final class CleaningPass {
   private void marked(Marked found, ReplicaInput.Disk disk, Step step) {
     marked = found;
     long surviving = found.bytes().all() - found.bytes().dead();
- unwritten = CompactionSchedule.share(began.log().liveBytes(), surviving, found);
+    unwritten = CompactionSchedule.share(began.log().liveBytes(), surviving, found);
     if (!schedule.isWorthSweeping(began, found, erases)) {
       schedule.passEnded(began, found, false);
       outcome = new Outcome.Done(0, end);
     } else if (hasRoomFor(unwritten + unwritten / 4, disk)) {
- // The extra quarter is for the writes of producers meanwhile.
+      // The extra quarter is for the writes of producers meanwhile.
       pause(step);
     }
   }

@@ -46,7 +46,7 @@ final class Compaction {
   private final long checkIntervalMs;
 
   /** The requests that wait for a pass, oldest first. */
- private final Deque<Request> waiting = new ArrayDeque<>();
+  private final Deque<Request> waiting = new ArrayDeque<>();
 
   private final CatchUpWatch catchUps = new CatchUpWatch();
 
@@ -246,7 +246,7 @@ final class Compaction {
       // Other records will get the offsets that the last mark has seen.
       schedule.forget(writer.log());
       unstableOffset = 0;
- fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has truncated its log", step);
+      fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has truncated its log", step);
     }
   }
 
@@ -335,6 +335,8 @@ final class Compaction {
 
   private void answer(Request request, ErrorCode error, String reason, long freedBytes, Step step) {
     CurrentLeader leader = new CurrentLeader(view.state().leader(), view.state().leaderEpoch());
-    step.answer(request.token(), new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
+    step.answer(
+        request.token(),
+        new CompactResponse(error, reason, freedBytes, writer.log().liveBytes(), leader));
   }
 }

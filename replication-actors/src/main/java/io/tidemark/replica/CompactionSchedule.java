@@ -92,8 +92,8 @@ final class CompactionSchedule {
   }
 
   /**
-   * Returns whether a due pass may wait for replicas that are down. The first one after a start may,
-   * because the next node of a rolling restart would otherwise have to copy the log.
+   * Returns whether a due pass may wait for replicas that are down. The first one after a start
+   * may, because the next node of a rolling restart would otherwise have to copy the log.
    */
   boolean mayWait(Moment at) {
     return !isUrgent(at) || markedAt == NEVER && at.now() - createdAt < periodMs();

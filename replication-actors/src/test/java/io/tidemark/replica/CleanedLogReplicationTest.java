@@ -295,7 +295,8 @@ class CleanedLogReplicationTest {
   void a_node_that_restarts_with_a_long_maximum_lag_waits_for_the_next_node_of_a_rolling_restart() {
     leaveBehind("other=1");
     partition.write("gone=2");
-    scenario.ruledBy(CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 7 * DAY), 1 << 20, false));
+    scenario.ruledBy(
+        CompactedPartition.rules(new CompactionSettings(DAY, 0.5, 0, 7 * DAY), 1 << 20, false));
     scenario.crash(A);
     scenario.restart(A);
 

@@ -36,7 +36,9 @@ public final class CompactionPerformance {
 
   private CompactionPerformance() {}
 
-  /** Takes the number of rounds with a million keys. With 0, Tidemark alone runs the other loads. */
+  /**
+   * Takes the number of rounds with a million keys. With 0, Tidemark alone runs the other loads.
+   */
   public static void main(String[] args) throws Exception {
     // The heap shows that the memory does not grow with the keys. Kafka's map alone has 128 MiB.
     List<String> options = List.of("-Xms128m", "-Xmx128m", "-Dtidemark.replication.flush=os");
