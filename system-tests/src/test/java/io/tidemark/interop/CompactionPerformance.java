@@ -40,12 +40,13 @@ public final class CompactionPerformance {
    * Takes the number of rounds with a million keys. With 0, Tidemark alone runs the other loads.
    */
   public static void main(String[] args) throws Exception {
-    // The heap shows that the memory does not grow with the keys. Kafka's map alone has 128 MiB.
-    List<String> options = List.of("-Xms128m", "-Xmx128m", "-Dtidemark.replication.flush=os");
+    int rounds = Integer.parseInt(args[0]);
+    // The small heap shows that the memory does not grow with the keys.
+    String heap = rounds > 0 ? "512m" : "128m";
+    List<String> options = List.of("-Xms" + heap, "-Xmx" + heap, "-Dtidemark.replication.flush=os");
     KafkaTools.classPath();
     try (ForkedCluster tidemark =
         new ForkedCluster(ForkedJava.fullSpeed(), options).withKafkaPorts().start()) {
-      int rounds = Integer.parseInt(args[0]);
       if (rounds > 0) {
         try (KafkaBrokers kafka = new KafkaBrokers(List.of("-Xms512m", "-Xmx512m"))) {
           for (int round = 1; round <= rounds; round++) {

@@ -5,11 +5,12 @@ package io.tidemark.log.compaction;
  *
  * @param map memory for keys. If they do not fit, the pass reads the log several times
  * @param marks memory for one bit for each record. If it is used up, the next pass continues
- * @param read size of one read, which is one step of the pass
+ * @param read size of one read, which is one step of the pass. From 512 KiB on, each buffer can
+ *     start a cycle of the G1 collector
  * @param event size of one write; producers may wait for it
  * @param batch size of a merged batch before compression
  */
 public record CleanerSizes(int map, int marks, int read, int event, int batch) {
   public static final CleanerSizes DEFAULT =
-      new CleanerSizes(32 << 20, 32 << 20, 1 << 20, 256 << 10, 16 << 10);
+      new CleanerSizes(32 << 20, 32 << 20, 448 << 10, 256 << 10, 16 << 10);
 }
