@@ -6,7 +6,8 @@ async function follow(brokers, topic, bytes) {
   const consumer = kafka.consumer({ groupId: `follow-${bytes}`, maxBytesPerPartition: bytes, maxWaitTimeInMs: 200 });
   consumer.on(consumer.events.CRASH, (crash) => {
     console.error(crash.payload.error);
-    process.exit(1);
+    // It restarts by itself while the group's coordinator is still loading.
+    if (!crash.payload.restart) process.exit(1);
   });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
