@@ -118,6 +118,7 @@ final class CompactionCommand implements Callable<Integer> {
         largest = Math.max(largest, sizeOf(data, topic.topicId().toString()));
       }
     }
+    bench.progress().report("largest size on a node: %,.1f MB".formatted(largest / MB));
     figures
         .add("writtenMb", "written, MB", tally.acknowledged() * load.size() / MB, 0)
         .add("liveMb", "live keys and values, MB", liveBytes() / MB, 1)
