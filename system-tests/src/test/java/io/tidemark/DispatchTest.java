@@ -43,6 +43,7 @@ class DispatchTest {
               "BrokerNode BrokerEffect",
               "DiskWork does the others",
               "DeleteQuarantined EraseLog FetchRange MendLog QuarantineLog SupplyRange"
+                  + " KeepQuarantined"
                   + " TrimQuarantined"),
           new Exemption(
               "ClientRequests BrokerMessage",

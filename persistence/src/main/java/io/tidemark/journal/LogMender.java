@@ -10,29 +10,38 @@ import io.tidemark.log.MissingRange;
 import io.tidemark.record.RecordBatch;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Mends the logs of replicas with batches from other replicas, and supplies batches to those. All
- * methods block on the disk. Thread-safe.
+ * methods block on the disk. Thread-safe, but the changes of one log must not overlap.
  */
 public final class LogMender {
   private static final Logger LOG = LoggerFactory.getLogger(LogMender.class);
+
+  private static final int CLOSE_SECONDS = 3;
 
   private final SegmentLogs logs;
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
   private final Function<String, LogState> latest;
   private final Salvage salvage = new Salvage();
-  private final Map<String, Mending> attempts = new HashMap<>();
+  private final Map<String, Mending> attempts = new ConcurrentHashMap<>();
+
+  /** Each step holds the read lock, so steps of different logs do not wait for each other. */
+  private final ReadWriteLock steps = new ReentrantReadWriteLock();
+
   private final LongAdder supplied = new LongAdder();
-  private boolean closed;
+  private volatile boolean closed;
 
   /**
    * @param latest the last state that a log's actor had in this process
@@ -53,7 +62,16 @@ public final class LogMender {
    *
    * @param batches of the range that the last step lacked; empty when there are none
    */
-  public synchronized MendProgress step(String persistenceId, List<RecordBatch> batches) {
+  public MendProgress step(String persistenceId, List<RecordBatch> batches) {
+    steps.readLock().lock();
+    try {
+      return doStep(persistenceId, batches);
+    } finally {
+      steps.readLock().unlock();
+    }
+  }
+
+  private MendProgress doStep(String persistenceId, List<RecordBatch> batches) {
     MendProgress progress;
     try {
       progress = attempt(persistenceId).step(batches);
@@ -81,7 +99,7 @@ public final class LogMender {
   }
 
   /** Ends the attempt for this log, if there is one. */
-  synchronized void abandon(String persistenceId) {
+  void abandon(String persistenceId) {
     Mending attempt = attempts.remove(persistenceId);
     try {
       if (attempt != null) {
@@ -92,9 +110,18 @@ public final class LogMender {
     }
   }
 
-  synchronized void close() {
+  /**
+   * Waits only briefly for a step: it may hang at a bad sector, and other logs need their flush.
+   */
+  void close() throws InterruptedException {
     closed = true;
-    List.copyOf(attempts.keySet()).forEach(this::abandon);
+    if (steps.writeLock().tryLock(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+      try {
+        List.copyOf(attempts.keySet()).forEach(this::abandon);
+      } finally {
+        steps.writeLock().unlock();
+      }
+    }
   }
 
   /**

@@ -37,6 +37,13 @@ public final class QuarantineDirectory {
         () -> move(log.folder(), logDirectory.resolve(StorageDirectory.JOURNAL + suffix)));
   }
 
+  /** Moves the damaged copies to the folder {@code kept}, which the node never reads. */
+  void keep(String name) throws IOException {
+    Path kept = folder.resolveSibling("kept");
+    DurableFiles.createDirectory(kept);
+    move(folder.resolve(name), kept.resolve(name + "-" + System.currentTimeMillis()));
+  }
+
   /** The folders with the segments of the damaged copies. */
   List<Path> journalsOf(String name) throws IOException {
     return DurableFiles.list(folder.resolve(name)).stream()

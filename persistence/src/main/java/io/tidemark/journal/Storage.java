@@ -231,6 +231,11 @@ public final class Storage implements Extension {
     trash.take(directory.quarantine().resolve(FolderNames.encode(persistenceId)));
   }
 
+  /** Leaves the damaged copy of a log to the operator. Blocks on the disk. */
+  public void keepQuarantined(String persistenceId) throws IOException {
+    quarantine.keep(FolderNames.encode(persistenceId));
+  }
+
   /** The persistence IDs with a damaged log in the separate folder. */
   public List<String> quarantineLog() throws IOException {
     return FolderNames.list(directory.quarantine());
@@ -295,8 +300,8 @@ public final class Storage implements Extension {
   private void close() {
     boolean clean = false;
     scrub.stop();
-    mender.close();
     try {
+      mender.close();
       for (JournalWriters each : writers.values()) {
         each.close();
       }

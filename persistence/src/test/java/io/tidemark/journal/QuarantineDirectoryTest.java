@@ -49,6 +49,9 @@ class QuarantineDirectoryTest {
 
     quarantine.take(fixture.log("a"));
     assertEquals(2, quarantine.journalsOf("a").size());
+    quarantine.keep("a");
+    assertEquals(List.of(), quarantine.journalsOf("a"));
+    assertEquals(1, other.resolve("kept").toFile().list().length);
   }
 
   @Test

@@ -58,6 +58,9 @@ public sealed interface BrokerEffect {
   /** Deletes those files of a log in the separate folder whose records the new log has. */
   record TrimQuarantined(PartitionId partition) implements OnLogs {}
 
+  /** Leaves a log in the separate folder to the operator: the broker never uses or deletes it. */
+  record KeepQuarantined(PartitionId partition) implements OnLogs {}
+
   /** Deletes a log in the separate folder. */
   record DeleteQuarantined(PartitionId partition) implements OnLogs {}
 

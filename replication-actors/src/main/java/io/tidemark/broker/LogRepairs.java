@@ -165,11 +165,29 @@ final class LogRepairs {
     for (PartitionId partition : List.copyOf(quarantined)) {
       PartitionState state = image.partition(partition);
       boolean isWhole = state != null && state.isr().contains(self) && !isDamaged(partition);
-      if (isWhole || state != null && !hasReplica(state, self) || image.isDeleted(partition)) {
+      if (state != null && hasReplica(state, self) && mayBeElectedUncleanly(state)) {
+        keep(partition, image, out);
+      } else if (isWhole
+          || state != null && !hasReplica(state, self)
+          || image.isDeleted(partition)) {
         deleteQuarantined(partition, out);
       }
     }
     return beginning;
+  }
+
+  /** Leading alone shows an election that this broker has not seen while it was recovering. */
+  private boolean mayBeElectedUncleanly(PartitionState state) {
+    return state.recovering() || state.leader() == self && state.isr().size() == 1;
+  }
+
+  /** The old log may have the last copy of lost records, and their offsets are used again. */
+  private void keep(PartitionId partition, MetadataImage image, List<BrokerEffect> out) {
+    quarantined.remove(partition);
+    out.add(new BrokerEffect.KeepQuarantined(partition));
+    String message =
+        "The old log of %s on broker %d may have records that an unclean election has lost. The broker moves it to the folder 'kept' in its storage directory, and never deletes it";
+    out.add(new BrokerEffect.Report(true, message.formatted(image.nameOf(partition), self)));
   }
 
   private static boolean hasReplica(PartitionState state, int broker) {
@@ -189,6 +207,7 @@ final class LogRepairs {
       repair.tolerated = false;
       result = REPLACED.formatted(impossible.reason());
     } else if (step.progress() instanceof MendProgress.Failed failed) {
+      repair.tolerated = !repair.stopped && !repair.replaceable;
       result = "cannot be mended now: %s. The broker tries again".formatted(failed.reason());
     } else if (repair.attempts.hasSkipped()) {
       // A log that cannot be recovered may need records that were never committed, or are deleted.

@@ -138,7 +138,7 @@ final class ReplicaLogs {
         // A replica that is being mended stays eligible: it may be the best one that is left.
         if (repairs.isReplaceable(partition) && !isAbandoned) {
           damaged.add(partition);
-        } else if (!isOffline) {
+        } else if (!isOffline && (failureOf(partition) != null || mayLeave(image, partition))) {
           offline.add(partition);
         }
       } else if (log != null && log.failure != null && !isOffline) {
@@ -153,6 +153,13 @@ final class ReplicaLogs {
     }
     return Optional.of(
         new ReportReplicas(self, brokerEpoch, first(offline), first(damaged), first(online)));
+  }
+
+  /** A follower that still works must not stop the writes. A leader's readers have no other way. */
+  private boolean mayLeave(MetadataImage image, PartitionId partition) {
+    PartitionState state = image.partition(partition);
+    int min = image.topicsById().get(partition.topicId()).config().minInsyncReplicas();
+    return state.leader() == self || state.isr().size() > Math.min(min, state.replicationFactor());
   }
 
   private static List<PartitionId> first(List<PartitionId> all) {

@@ -10,6 +10,7 @@ import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
 import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
@@ -18,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -259,5 +261,42 @@ class LogRepairsTest {
     repairs.step(image, 3, out);
 
     assertEquals(List.of(new BrokerEffect.DeleteQuarantined(ID)), out);
+  }
+
+  @Test
+  void an_old_log_is_kept_for_ever_when_its_half_filled_replacement_is_elected() {
+    repairs.isQuarantined(ID);
+    state(SELF, List.of(SELF), List.of(), List.of());
+    repairs.step(image, 0, out);
+    state(SELF, List.of(SELF, OTHER), List.of(), List.of());
+    repairs.step(image, 1, out);
+    repairs.makeRoom(1, out);
+
+    out.removeIf(BrokerEffect.Report.class::isInstance);
+    assertEquals(List.of(new BrokerEffect.KeepQuarantined(ID)), out);
+  }
+
+  @Test
+  void a_working_follower_stays_in_sync_when_the_writes_need_it() {
+    image =
+        MetadataImage.EMPTY.apply(
+            0, new TopicCreated("orders", ID.topicId(), Map.of("min-insync-replicas", "2")));
+    registered();
+    image =
+        image.apply(
+            image.nextOffset(),
+            new MetadataRecord.BrokerUnfenced(OTHER, image.brokers().get(OTHER).epoch()));
+    long epoch = image.brokers().get(SELF).epoch();
+    repairs.found(ID);
+
+    state(OTHER, List.of(SELF, OTHER), List.of(), List.of());
+    assertEquals(Optional.empty(), new ReplicaLogs(SELF).unreported(image, epoch, repairs));
+
+    state(SELF, List.of(SELF, OTHER), List.of(), List.of());
+    assertEquals(
+        List.of(ID),
+        new ReplicaLogs(SELF).unreported(image, epoch, repairs).orElseThrow().offline());
+    attempt(0, new MendProgress.Failed("No space left on device"));
+    assertFalse(repairs.stepsAside(ID));
   }
 }

@@ -216,6 +216,8 @@ final class BrokerShell {
     } else if (effect instanceof BrokerEffect.DeleteQuarantined delete) {
       node.deleteQuarantined(delete.partition());
       sim.coverage.count("damaged-log-replaced");
+    } else if (effect instanceof BrokerEffect.KeepQuarantined keep) {
+      node.deleteQuarantined(keep.partition());
     } else if (effect instanceof BrokerEffect.MendLog mend) {
       repairs.mend(mend);
     } else if (effect instanceof BrokerEffect.FetchRange fetch) {

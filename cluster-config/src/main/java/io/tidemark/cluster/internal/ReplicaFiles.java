@@ -12,8 +12,10 @@ import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
@@ -23,7 +25,7 @@ final class ReplicaFiles implements LogDisk {
   private final class Lane {
     private CompletionStage<?> last = CompletableFuture.completedFuture(null);
 
-    <T> CompletionStage<T> call(OpenFiles.Opening<T> work) {
+    synchronized <T> CompletionStage<T> call(OpenFiles.Opening<T> work) {
       CompletionStage<T> result =
           last.handleAsync(
               (earlier, failure) -> {
@@ -53,6 +55,9 @@ final class ReplicaFiles implements LogDisk {
   private final Lane changes = new Lane();
   private final Lane supplies = new Lane();
 
+  /** The mending steps in progress. They read bad sectors, so only their own log waits for them. */
+  private final Map<PartitionId, CompletionStage<?>> steps = new ConcurrentHashMap<>();
+
   ReplicaFiles(Storage storage, int broker, Executor blocking) {
     this.storage = storage;
     this.broker = broker;
@@ -65,7 +70,22 @@ final class ReplicaFiles implements LogDisk {
 
   @Override
   public CompletionStage<MendProgress> mend(PartitionId partition, List<RecordBatch> batches) {
-    return changes.call(() -> storage.mender().step(idOf(partition), batches));
+    CompletionStage<MendProgress> step =
+        afterStep(partition)
+            .thenApplyAsync(none -> storage.mender().step(idOf(partition), batches), blocking);
+    steps.put(partition, step);
+    return step.whenComplete((progress, failure) -> steps.remove(partition, step));
+  }
+
+  private CompletionStage<Void> afterStep(PartitionId partition) {
+    return steps
+        .getOrDefault(partition, CompletableFuture.completedFuture(null))
+        .handle((progress, failure) -> null);
+  }
+
+  @Override
+  public CompletionStage<Void> keepQuarantined(PartitionId partition) {
+    return changes.run(() -> storage.keepQuarantined(idOf(partition)));
   }
 
   @Override
@@ -80,12 +100,14 @@ final class ReplicaFiles implements LogDisk {
 
   @Override
   public CompletionStage<Void> quarantine(PartitionId partition) {
-    return changes.run(() -> storage.quarantineLog(idOf(partition)));
+    return afterStep(partition)
+        .thenCompose(none -> changes.run(() -> storage.quarantineLog(idOf(partition))));
   }
 
   @Override
   public CompletionStage<Void> erase(PartitionId partition) {
-    return changes.run(() -> storage.deleteLog(idOf(partition)));
+    return afterStep(partition)
+        .thenCompose(none -> changes.run(() -> storage.deleteLog(idOf(partition))));
   }
 
   @Override

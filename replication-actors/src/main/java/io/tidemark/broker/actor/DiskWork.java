@@ -78,6 +78,8 @@ final class DiskWork {
       whenStopped(effect, disk::erase, new BrokerInput.ReplicaErased(partition));
     } else if (effect instanceof BrokerEffect.DeleteQuarantined) {
       once(effect, disk::deleteQuarantined, null);
+    } else if (effect instanceof BrokerEffect.KeepQuarantined) {
+      once(effect, disk::keepQuarantined, null);
     } else if (effect instanceof BrokerEffect.TrimQuarantined) {
       once(effect, disk::trimQuarantined, null);
     } else {

@@ -25,6 +25,9 @@ public interface LogDisk {
   /** Deletes the log of a stopped replica, with its snapshots and folders. */
   CompletionStage<Void> erase(PartitionId partition);
 
+  /** Moves a quarantined log to a folder that only the operator empties. */
+  CompletionStage<Void> keepQuarantined(PartitionId partition);
+
   /** Deletes a quarantined log. */
   CompletionStage<Void> deleteQuarantined(PartitionId partition);
 
