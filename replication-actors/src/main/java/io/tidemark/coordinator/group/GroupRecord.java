@@ -222,7 +222,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   record GroupOwned(int epoch, String groupId, int principal) implements GroupRecord {
     @Override
     public int estimatedBytes() {
-      return 96 + 3 * groupId.length();
+      return 96 + TextSize.of(groupId);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.coordinator.group;
 
+import java.util.TreeSet;
 import static io.tidemark.coordinator.group.GroupSimulation.MS;
 import static io.tidemark.coordinator.group.GroupSimulation.check;
 
@@ -94,16 +95,18 @@ final class CopyLedger {
   }
 
   String membership() {
-    return numbersOf(group) + " with " + size() + " members";
+    return numbersOf(group) + " with " + memberIds();
   }
 
-  private long size() {
-    return group.members().stream().filter(it -> !isProxy(it)).count()
-        + group.classic().stream().mapToInt(it -> it.members().size()).sum();
+  private Set<String> memberIds() {
+    Set<String> all = new TreeSet<>();
+    group.members().stream().filter(it -> !isProxy(it)).forEach(it -> all.add(it.id()));
+    group.classic().forEach(state -> state.members().forEach(it -> all.add(it.member().id())));
+    return all;
   }
 
-  boolean isSettled(int members) {
-    return size() == members
+  boolean isSettled(List<String> alive) {
+    return memberIds().equals(new TreeSet<>(alive))
         && sim.now - changedAt > QUIET_NANOS
         && group.classic().stream()
             .filter(it -> !it.members().isEmpty())

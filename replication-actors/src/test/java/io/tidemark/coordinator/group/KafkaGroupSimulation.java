@@ -147,7 +147,7 @@ final class KafkaGroupSimulation {
                 .formatted(partition.partition(), readers, ledger.next(partition), end()));
       }
     }
-    if (!ledger.isSettled(members.size())) {
+    if (!ledger.isSettled(members.stream().map(it -> it.commitOf(List.of()).memberId()).toList())) {
       missing.append("%s are alive, and the group is %s".formatted(members, ledger.membership()));
     }
     return missing.toString();
