@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import static io.tidemark.kafka.ThreeBrokers.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -20,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -31,7 +31,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -95,16 +94,6 @@ class ConsumerGroupTest {
     }
   }
 
-  private static void await(Callable<Boolean> condition) {
-    Awaitility.await()
-        .pollInSameThread()
-        .dontCatchUncaughtExceptions()
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofMinutes(1))
-        .until(condition);
-  }
-
   private static List<String> produce(String topic, int from, int to) {
     List<String> values = IntStream.range(from, to).mapToObj(Integer::toString).toList();
     try (KafkaProducer<String, String> producer = Clients.producer(PORT)) {
@@ -142,20 +131,20 @@ class ConsumerGroupTest {
     List<String> all = new ArrayList<>(produce(topic, 0, 60));
     List<String> read = new ArrayList<>();
     try (Member one = new Member(topic, topic, protocol.settings)) {
-      await(() -> one.values.size() == 60);
+      until(() -> one.values.size() == 60);
       try (Member two = new Member(topic, topic, protocol.settings)) {
-        await(() -> one.assigned.size() == 3 && two.assigned.size() == 3);
+        until(() -> one.assigned.size() == 3 && two.assigned.size() == 3);
         Set<TopicPartition> both = new HashSet<>(one.assigned);
         both.addAll(two.assigned);
         assertEquals(PARTITIONS, both.size());
         all.addAll(produce(topic, 60, 120));
-        await(() -> one.values.size() + two.values.size() == 120);
+        until(() -> one.values.size() + two.values.size() == 120);
         assertEquals(30, two.values.size());
         read.addAll(two.leave());
       }
-      await(() -> one.assigned.size() == PARTITIONS);
+      until(() -> one.assigned.size() == PARTITIONS);
       all.addAll(produce(topic, 120, 180));
-      await(() -> one.values.size() == 150);
+      until(() -> one.values.size() == 150);
       read.addAll(one.leave());
     }
 
@@ -173,12 +162,12 @@ class ConsumerGroupTest {
     KIT.createTopic("static", PARTITIONS);
     try (Member one = new Member("static", "static", named(Protocol.EAGER, "one"));
         Member two = new Member("static", "static", named(Protocol.EAGER, "two"))) {
-      await(() -> one.assigned.size() == 3 && two.assigned.size() == 3);
+      until(() -> one.assigned.size() == 3 && two.assigned.size() == 3);
       Set<TopicPartition> before = two.assigned;
       two.leave();
 
       try (Member again = new Member("static", "static", named(Protocol.EAGER, "two"))) {
-        await(() -> !again.assigned.isEmpty());
+        until(() -> !again.assigned.isEmpty());
         assertEquals(before, again.assigned);
         assertEquals(3, one.assigned.size());
       }
@@ -192,10 +181,10 @@ class ConsumerGroupTest {
     String name = "fenced-" + protocol;
     KIT.createTopic(name, 1);
     try (Member older = new Member(name, name, named(protocol, "one"))) {
-      await(() -> older.assigned.size() == 1);
+      until(() -> older.assigned.size() == 1);
       try (Member newer = new Member(name, name, named(protocol, "one"))) {
-        await(() -> newer.assigned.size() == 1);
-        await(() -> older.failure instanceof FencedInstanceIdException);
+        until(() -> newer.assigned.size() == 1);
+        until(() -> older.failure instanceof FencedInstanceIdException);
       }
     }
   }
@@ -221,18 +210,18 @@ class ConsumerGroupTest {
                 Consumer::createDrainingControl)
             .run(KIT.system());
     List<String> all = new ArrayList<>(produce(name, 0, 60));
-    await(() -> natively.size() == 60);
+    until(() -> natively.size() == 60);
 
     try (Member kafka = new Member(name, name, protocol.settings)) {
-      await(() -> kafka.assigned.size() == 3);
+      until(() -> kafka.assigned.size() == 3);
       all.addAll(produce(name, 60, 120));
-      await(() -> natively.size() + kafka.values.size() == 120);
+      until(() -> natively.size() + kafka.values.size() == 120);
       assertEquals(30, kafka.values.size());
 
       control.drainAndShutdown().toCompletableFuture().get(60, TimeUnit.SECONDS);
-      await(() -> kafka.assigned.size() == PARTITIONS);
+      until(() -> kafka.assigned.size() == PARTITIONS);
       all.addAll(produce(name, 120, 180));
-      await(() -> natively.size() + kafka.values.size() == 180);
+      until(() -> natively.size() + kafka.values.size() == 180);
       natively.addAll(kafka.values);
     }
 

@@ -108,7 +108,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       return new CommitOffsets(groupId, memberId, generation, NO_VERSION, 0, offsets);
     }
 
-    boolean fromKafka() {
+    /** Whether {@link #ofKafka} has made it. */
+    public boolean fromKafka() {
       return version == NO_VERSION;
     }
 

@@ -33,6 +33,16 @@ public final class MemberIds {
     return INSTANCE + instanceId;
   }
 
+  /** The ID in a request that may name a static member by its instance alone. */
+  public static String orInstance(String memberId, String instanceId) {
+    return memberId.isEmpty() && instanceId != null ? ofInstance(instanceId) : memberId;
+  }
+
+  /** Whether it is a result of {@link #ofInstance}. */
+  public static boolean isInstance(String memberId) {
+    return memberId.indexOf(INSTANCE) == 0;
+  }
+
   /** Null for a member that is not static. */
   public static String instanceOf(String memberId) {
     int at = memberId.indexOf(INSTANCE);

@@ -168,10 +168,7 @@ public final class MembershipRequests {
     List<Errors> ofGroup = new ArrayList<>(List.of(Errors.NONE));
     Steps steps = new Steps();
     for (MemberIdentity member : request.members()) {
-      String id =
-          member.memberId().isEmpty() && member.groupInstanceId() != null
-              ? MemberIds.ofInstance(member.groupInstanceId())
-              : member.memberId();
+      String id = MemberIds.orInstance(member.memberId(), member.groupInstanceId());
       steps.add(
           () -> groups.ask(caller, new RemoveMember(request.data().groupId(), id)),
           done -> {

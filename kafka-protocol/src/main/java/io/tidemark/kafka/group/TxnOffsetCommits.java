@@ -7,6 +7,7 @@ import io.tidemark.kafka.common.TransactionCalls;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitInTransaction;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
+import io.tidemark.protocol.MemberIds;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.security.Caller;
@@ -86,7 +87,8 @@ public final class TxnOffsetCommits {
       reply.accept(Errors.NONE.code());
       return;
     }
-    var commit = CommitOffsets.ofKafka(data.groupId(), data.memberId(), generation, offsets);
+    String memberId = MemberIds.orInstance(data.memberId(), data.groupInstanceId());
+    var commit = CommitOffsets.ofKafka(data.groupId(), memberId, generation, offsets);
     var producer =
         new TransactionalProducer(
             data.transactionalId(),

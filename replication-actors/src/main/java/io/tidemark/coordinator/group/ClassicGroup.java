@@ -4,7 +4,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.coordinator.group.GroupRecord.ClassicState;
 import io.tidemark.protocol.ClassicMembership;
-import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
 import io.tidemark.protocol.GroupRequest.SyncGroup;
 import io.tidemark.protocol.GroupResponse;
@@ -15,7 +14,6 @@ import io.tidemark.protocol.GroupResponse.Synced;
 import io.tidemark.protocol.MemberIds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -185,31 +183,11 @@ final class ClassicGroup {
     if (request.isNew()) {
       return state == GroupState.STABLE
           && request.member().metadata(protocol).isPresent()
-          && topicsOf(request.member()).equals(topicsOf(member.membership))
-          && !isRevoking(member);
+          && member.passesAssignmentTo(request.member(), protocolType);
     }
     boolean isAssigned = state == GroupState.STABLE && !leads(member);
     return (isAssigned || state == GroupState.COMPLETING_REBALANCE)
         && member.membership.protocols().equals(request.member().protocols());
-  }
-
-  private List<String> topicsOf(ClassicMembership member) {
-    return member.acceptsAnyAssignor(protocolType)
-        ? member.subscription().orElseThrow().topics()
-        : List.of();
-  }
-
-  /** A cooperative consumer starts the next rebalance after it has revoked partitions (KIP-429). */
-  private boolean isRevoking(ClassicMember member) {
-    if (!member.membership.acceptsAnyAssignor(protocolType)) {
-      return false;
-    }
-    Map<String, List<Integer>> assigned = ConsumerProtocol.assignment(member.assignment);
-    return member.membership.subscription().orElseThrow().owned().entrySet().stream()
-        .anyMatch(
-            it ->
-                !new HashSet<>(assigned.getOrDefault(it.getKey(), List.of()))
-                    .containsAll(it.getValue()));
   }
 
   private boolean leads(ClassicMember member) {
@@ -292,8 +270,7 @@ final class ClassicGroup {
   /** An operator may name a static member by its instance alone. */
   GroupResponse leave(String memberId, long now) {
     Failed stranger = rejectUnknownMember(memberId);
-    if (stranger == UNKNOWN
-        || (stranger == FENCED && !MemberIds.lasting(memberId).equals(memberId))) {
+    if (stranger == UNKNOWN || (stranger == FENCED && !MemberIds.isInstance(memberId))) {
       return stranger;
     }
     remove(List.of(find(memberId)), now);

@@ -104,6 +104,9 @@ final class ClassicGroups {
         ofInstance != null && !(isNew && ofInstance.consumer.isAway())
             ? ClassicGroup.FENCED
             : ClassicAdmission.refuse(request, group, settings);
+    if (refusal == null && group.coordinatorAssigns()) {
+      refusal = groups.refuseSize(group, 0, request.member().subscription().orElseThrow().topics());
+    }
     if (refusal == null && isNew) {
       refusal = groups.keep(group);
     }
@@ -144,10 +147,10 @@ final class ClassicGroups {
     Group group = groups.find(request.groupId());
     String id = request.memberId();
     Group.Member member =
-        MemberIds.lasting(id).equals(id)
-            ? group.members.getOrDefault(id, group.consumerOf(MemberIds.instanceOf(id)))
-            : null;
-    if (member == null) {
+        MemberIds.isInstance(id)
+            ? group.consumerOf(MemberIds.instanceOf(id))
+            : group.members.get(id);
+    if (member == null || member.isProxy()) {
       return of(group).leave(id, now);
     }
     groups.remove(group, List.of(member));

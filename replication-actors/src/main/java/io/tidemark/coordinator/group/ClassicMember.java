@@ -2,9 +2,13 @@ package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ClassicMembership;
+import io.tidemark.protocol.ConsumerProtocol;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.GroupResponse.Failed;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** A member of a {@code ClassicGroup}, with the request that it waits for. */
@@ -32,6 +36,26 @@ final class ClassicMember {
 
   String id() {
     return membership.id();
+  }
+
+  /**
+   * Whether its restarted process can continue without a rebalance. A consumer cannot if it wants
+   * other topics. Nor can it while it revokes partitions, because only its next join would free
+   * them (KIP-429).
+   */
+  boolean passesAssignmentTo(ClassicMembership successor, String protocolType) {
+    if (!membership.acceptsAnyAssignor(protocolType)) {
+      return true;
+    }
+    ConsumerProtocol.Subscription before = membership.subscription().orElseThrow();
+    Map<String, List<Integer>> assigned = ConsumerProtocol.assignment(assignment);
+    for (var owned : before.owned().entrySet()) {
+      var kept = new HashSet<>(assigned.getOrDefault(owned.getKey(), List.of()));
+      if (!kept.containsAll(owned.getValue())) {
+        return false;
+      }
+    }
+    return successor.subscription().filter(it -> it.topics().equals(before.topics())).isPresent();
   }
 
   void recordHeartbeat(long now) {

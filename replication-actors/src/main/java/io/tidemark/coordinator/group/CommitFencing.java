@@ -5,6 +5,7 @@ import io.tidemark.common.GroupState;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.GroupRequest.CommitOffsets;
 import io.tidemark.protocol.GroupResponse.Failed;
+import io.tidemark.protocol.MemberIds;
 
 /**
  * Decides who may commit a group's offsets. A native member commits only its own partitions. As in
@@ -20,8 +21,17 @@ final class CommitFencing {
    */
   static Failed refuse(
       Group group, CommitOffsets commit, boolean inTransaction, long versionsFrom) {
+    // Some clients forget their ID when their session ends, but keep their generation.
+    boolean claimsMembership = commit.fromKafka() && commit.generation() >= 0;
     if (commit.memberId().isEmpty()) {
-      return inTransaction || !group.hasMembers() ? null : unknown(group.id, "");
+      boolean mayCommit = !claimsMembership && (inTransaction || !group.hasMembers());
+      return mayCommit ? null : unknown(group.id, "");
+    }
+    if (commit.fromKafka()
+        && !claimsMembership
+        && !group.hasMembers()
+        && MemberIds.isInstance(commit.memberId())) {
+      return null; // It has an instance ID, but chooses its partitions itself.
     }
     Group.Member member = group.members.get(commit.memberId());
     if (member != null && member.consumer != null) {

@@ -13,6 +13,7 @@ import io.tidemark.protocol.MemberIds;
 import io.tidemark.protocol.TextSize;
 import java.util.HashSet;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The heartbeats of Kafka's consumers with {@code group.protocol=consumer} (KIP-848). They get
@@ -63,10 +64,7 @@ final class ConsumerGroups {
     if (refusal != null) {
       return refusal;
     }
-    // Otherwise the last answer was lost, and is repeated.
-    if (request.epoch() == consumer.epoch()) {
-      reconcile(group, member, request, now);
-    }
+    reconcile(group, member, request, now);
     return assigned(member, request);
   }
 
@@ -78,9 +76,11 @@ final class ConsumerGroups {
     if (refusal == null) {
       refusal =
           before == null
-              ? groups.admit(group, joining.id(), joining.estimatedBytes())
+              ? groups.admit(group, joining.id(), joining.estimatedBytes(), joining.topics())
               : groups.refuseSize(
-                  group, joining.estimatedBytes() - before.consumer.membership.estimatedBytes());
+                  group,
+                  joining.estimatedBytes() - before.consumer.membership.estimatedBytes(),
+                  joining.topics());
     }
     if (refusal != null) {
       return refusal;
@@ -157,7 +157,8 @@ final class ConsumerGroups {
       return null;
     }
     int bytes = next.estimatedBytes() + TextSize.of(matched);
-    Failed refusal = groups.refuseSize(group, bytes - consumer.estimatedBytes());
+    List<String> wanted = Stream.concat(next.topics().stream(), matched.stream()).toList();
+    Failed refusal = groups.refuseSize(group, bytes - consumer.estimatedBytes(), wanted);
     if (refusal == null) {
       consumer.membership = next;
       consumer.matched = matched;
@@ -172,9 +173,13 @@ final class ConsumerGroups {
     ConsumerMember consumer = member.consumer;
     boolean revoked = request.owned() != null && consumer.revoked(new HashSet<>(request.owned()));
     if (revoked) {
+      consumer.awaitRevocation(now);
+      groups.changed(group);
       groups.settle(group);
     }
-    if (revoked || !member.assignment().equals(consumer.assigned())) {
+    // With the previous epoch, the last answer was lost, and is repeated.
+    if (request.epoch() == consumer.epoch()
+        && (revoked || !member.assignment().equals(consumer.assigned()))) {
       consumer.advance(++group.memberEpoch, member.assignment(), now);
       groups.changed(group);
     }

@@ -276,8 +276,16 @@ final class Group {
     return hasConsumers || (members.isEmpty() && classic == null) ? memberEpoch : 0;
   }
 
-  boolean subscribesTo(PartitionId partition) {
-    return topicNames.containsKey(partition);
+  /** The topics of all members, as far as the coordinator can read their subscriptions. */
+  Set<String> subscribedTopics() {
+    Set<String> all = new HashSet<>();
+    members.values().forEach(it -> all.addAll(it.topics));
+    if (classic != null) {
+      classic.members().stream()
+          .flatMap(it -> it.member().subscription().stream())
+          .forEach(it -> all.addAll(it.topics()));
+    }
+    return all;
   }
 
   boolean hadMembers() {
@@ -364,6 +372,13 @@ final class Group {
     unread.forEach(member.held::remove);
     unread.forEach(holders::remove);
     return !unread.isEmpty();
+  }
+
+  /** Whether an open transaction has offsets in a partition that the member would start to read. */
+  boolean startIsPending(Member member, List<PartitionId> reading) {
+    Set<PartitionId> unstable = pending.partitions();
+    reading.forEach(unstable::remove);
+    return unstable.stream().anyMatch(member.assignment()::contains);
   }
 
   /** The partitions that a member may read, each with the group's committed position. */

@@ -72,9 +72,13 @@ final class GroupAdministration {
     if (group.hasClassicMembers() && !group.protocolType().equals(ConsumerProtocol.TYPE)) {
       return notEmpty(group);
     }
-    Set<UUID> ofClassic = topicsOfClassicMembers(group);
-    if (request.partitions().stream()
-        .anyMatch(it -> group.subscribesTo(it) || ofClassic.contains(it.topicId()))) {
+    Set<UUID> subscribed =
+        group.subscribedTopics().stream()
+            .map(groups.topics()::get)
+            .filter(Objects::nonNull)
+            .map(TopicPartitions::id)
+            .collect(Collectors.toSet());
+    if (request.partitions().stream().anyMatch(it -> subscribed.contains(it.topicId()))) {
       return new Failed(
           ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
           "members of group '%s' read this topic; stop them first".formatted(group.id));
@@ -87,18 +91,6 @@ final class GroupAdministration {
     apply(record);
     log.append(() -> record);
     return new Done(ErrorCode.NONE);
-  }
-
-  private Set<UUID> topicsOfClassicMembers(Group group) {
-    return group.classic == null
-        ? Set.of()
-        : group.classic.members().stream()
-            .flatMap(it -> it.member().subscription().stream())
-            .flatMap(it -> it.topics().stream())
-            .map(groups.topics()::get)
-            .filter(Objects::nonNull)
-            .map(TopicPartitions::id)
-            .collect(Collectors.toSet());
   }
 
   void apply(OffsetsDeleted record) {

@@ -71,6 +71,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       int sessionTimeoutMs,
       List<PartitionId> held,
       @OptionalField List<ConsumerState> consumer) {
+    static final int PARTITION_BYTES = 32;
+
     /** A native member. */
     public Member(
         String id, long joined, List<String> topics, int sessionTimeoutMs, List<PartitionId> held) {
@@ -80,7 +82,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
     int estimatedBytes() {
       return 80
           + sizeOf(id, topics)
-          + 32 * held.size()
+          + PARTITION_BYTES * held.size()
           + consumer.stream().mapToInt(ConsumerState::estimatedBytes).sum();
     }
 

@@ -29,6 +29,11 @@ public record GroupSettings(
     return log.maxRecordBytes();
   }
 
+  /** One record also contains all partitions that the coordinator has assigned in a group. */
+  int maxPartitions() {
+    return log.maxRecordBytes() / GroupRecord.Member.PARTITION_BYTES;
+  }
+
   /** These limits, or lower ones for a transport with small frames. */
   GroupSettings within(int maxBatchBytes) {
     return new GroupSettings(

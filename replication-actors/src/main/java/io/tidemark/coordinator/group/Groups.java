@@ -140,7 +140,7 @@ final class Groups {
       return CommitFencing.unknown(group.id, heartbeat.memberId());
     }
     if (member == null) {
-      Failed refusal = admit(group, heartbeat.memberId(), bytesOf(heartbeat));
+      Failed refusal = admit(group, heartbeat.memberId(), bytesOf(heartbeat), heartbeat.topics());
       if (refusal != null) {
         return refusal;
       }
@@ -158,10 +158,11 @@ final class Groups {
     }
     member.recordHeartbeat(now);
     if (!joins && heartbeat.generation() != group.generation) {
-      return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat.version());
+      return assigned(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat);
     }
     if (!member.topics.equals(subscribedTopics(heartbeat))) {
-      Failed refusal = refuseSize(group, bytesOf(heartbeat) - member.estimatedBytes());
+      Failed refusal =
+          refuseSize(group, bytesOf(heartbeat) - member.estimatedBytes(), heartbeat.topics());
       if (refusal != null) {
         return refusal;
       }
@@ -172,7 +173,7 @@ final class Groups {
       settle(group);
       changed(group);
     }
-    return assigned(ErrorCode.NONE, group, member, heartbeat.version());
+    return assigned(ErrorCode.NONE, group, member, heartbeat);
   }
 
   private static List<String> subscribedTopics(Heartbeat heartbeat) {
@@ -180,7 +181,15 @@ final class Groups {
   }
 
   private static GroupResponse assigned(
-      ErrorCode error, Group group, Group.Member member, long knownVersion) {
+      ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
+    long knownVersion = heartbeat.version();
+    // After a fail-over, the log may have a partition's new member without the marker before it.
+    if (knownVersion != member.version && group.startIsPending(member, heartbeat.held())) {
+      return new Failed(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          "an open transaction may still change where member '%s' starts; try again"
+              .formatted(member.id));
+    }
     return new Assigned(
         error,
         group.generation,
@@ -197,7 +206,7 @@ final class Groups {
    * Creates the group if a member of this size may join and get its partitions from the
    * coordinator. Returns null then, and otherwise the refusal.
    */
-  Failed admit(Group group, String memberId, int bytes) {
+  Failed admit(Group group, String memberId, int bytes, List<String> wanted) {
     if (memberId.startsWith(Group.Member.PROXY)) {
       return new Failed(
           ErrorCode.INVALID_REQUEST, "a member id must not begin with " + Group.Member.PROXY);
@@ -208,19 +217,31 @@ final class Groups {
     if (group.size() >= settings.maxMembers()) {
       return full("group '%s' already has %d members".formatted(group.id, group.size()));
     }
-    Failed refusal = refuseSize(group, bytes);
+    Failed refusal = refuseSize(group, bytes, wanted);
     return refusal != null ? refusal : keep(group);
   }
 
-  /** Null when the group's members may grow by so many bytes. */
-  Failed refuseSize(Group group, int moreBytes) {
+  /** Null when the group's members may grow by so many bytes, and also read these topics. */
+  Failed refuseSize(Group group, int moreBytes, List<String> wanted) {
     long bytes = (long) group.membershipBytes() + moreBytes;
     if (bytes > settings.maxMembershipBytes()) {
       return full(
           "the ids and topics of the members of group '%s' would need %d bytes of %d"
               .formatted(group.id, bytes, settings.maxMembershipBytes()));
     }
-    return null;
+    Set<String> all = group.subscribedTopics();
+    all.addAll(wanted);
+    int partitions =
+        all.stream()
+            .map(topics::get)
+            .filter(Objects::nonNull)
+            .mapToInt(TopicPartitions::count)
+            .sum();
+    return partitions <= settings.maxPartitions()
+        ? null
+        : full(
+            "group '%s' would read %d partitions, and its record holds %d with this frame size"
+                .formatted(group.id, partitions, settings.maxPartitions()));
   }
 
   private Failed refuseToTake(Group group) {

@@ -1,6 +1,5 @@
 package io.tidemark.coordinator.group;
 
-import java.util.TreeSet;
 import static io.tidemark.coordinator.group.GroupSimulation.MS;
 import static io.tidemark.coordinator.group.GroupSimulation.check;
 
@@ -13,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** The truth about a {@link KafkaGroupSimulation}: what was copied, and what its log says. */
 final class CopyLedger {

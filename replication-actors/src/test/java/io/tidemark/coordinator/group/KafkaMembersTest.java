@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.CommittedOffset;
 import io.tidemark.protocol.ConsumerMembership;
@@ -27,6 +28,7 @@ import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.ConsumerAssigned;
 import io.tidemark.protocol.GroupResponse.Joined;
 import io.tidemark.protocol.GroupResponse.Synced;
+import io.tidemark.protocol.MemberIds;
 import io.tidemark.protocol.PartitionId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -99,6 +101,53 @@ class KafkaMembersTest {
     assertEquals(List.of(2, 3), numbersOf(again));
     beat("a", again.epoch(), 2, 3);
     assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, send("a", null, null, first).error());
+  }
+
+  @Test
+  void a_revocation_counts_although_the_last_answer_was_lost() {
+    int first = beat("a", 0).epoch();
+    int other = beat("b", 0).epoch();
+    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
+    beat("a", revoking, 1, 2, 3);
+
+    beat("a", revoking, 2, 3);
+
+    assertEquals(List.of(0, 1), numbersOf(beat("b", other)));
+  }
+
+  private ErrorCode fencingOfTransaction(Group group, String id, int generation) {
+    var commit = CommitOffsets.ofKafka(GROUP, id, generation, List.of());
+    GroupResponse refusal = CommitFencing.refuse(group, commit, true, 0);
+    return refusal == null ? ErrorCode.NONE : refusal.error();
+  }
+
+  @Test
+  void a_client_that_has_lost_its_id_does_not_commit_with_its_generation_or_instance() {
+    Group group = new Group(GROUP);
+    String instance = MemberIds.ofInstance("pod");
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("", 5, 0));
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fencingOfTransaction(group, "", 5));
+    assertEquals(ErrorCode.NONE, fencingOfTransaction(group, instance, -1));
+
+    group.add("other", 0, List.of("orders"), SESSION_MS);
+
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fencingOfTransaction(group, instance, -1));
+    assertEquals(ErrorCode.NONE, fencingOfTransaction(group, "", -1));
+  }
+
+  @Test
+  void a_native_member_does_not_start_at_an_offset_that_a_transaction_may_still_change() {
+    Assigned joined = (Assigned) coordinator.join("native");
+    var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 0);
+    var pending = new GroupRecord.Pending(1, (short) 0, 0, 1, List.of(offset));
+    var record = new GroupRecord.OffsetsPending(1, GROUP, List.of(pending), List.of());
+    coordinator.log.add(new StoredRecord<>(coordinator.log.size(), 1, record));
+    coordinator.failOver(2);
+
+    assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, coordinator.join("native").error());
+    assertEquals(
+        ErrorCode.NONE,
+        coordinator.heartbeat("native", joined.generation(), joined.version(), 0).error());
   }
 
   @Test
@@ -247,6 +296,15 @@ class KafkaMembersTest {
       byte[] bytes = GroupRecordCodec.encode(stored.record());
       assertTrue(bytes.length <= stored.record().estimatedBytes(), stored::toString);
     }
+  }
+
+  @Test
+  void members_cannot_subscribe_to_more_partitions_than_a_small_record_holds() {
+    coordinator.with(GroupSettings.DEFAULT.within(256 << 10)).lead(2, 9_000);
+
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("native").error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, send("a", List.of("orders"), null, 0).error());
+    assertEquals(1, joined("c", true).generation());
   }
 
   @Test
