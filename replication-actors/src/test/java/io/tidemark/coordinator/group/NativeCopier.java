@@ -63,7 +63,8 @@ final class NativeCopier extends SimulatedCopier {
       positions.put(start.partition().partition(), Math.max(0, start.partition().offset()));
     } else if (effect instanceof MemberEffect.Revoke revoke) {
       revoking.add(revoke.partition());
-    } else if (effect instanceof MemberEffect.Refused refused) {
+    } else if (effect instanceof MemberEffect.Refused refused && !isLeaving) {
+      // The last heartbeat of a leaving member may arrive after its goodbye.
       expelled(new Failed(refused.error(), refused.toString()));
     } else if (effect instanceof MemberEffect.Left) {
       end();
