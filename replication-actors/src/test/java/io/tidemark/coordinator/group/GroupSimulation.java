@@ -1,5 +1,6 @@
 package io.tidemark.coordinator.group;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.Coordinator.StoredRecord;
 import io.tidemark.coordinator.CoordinatorEffect;
@@ -15,9 +16,11 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -74,6 +77,7 @@ public final class GroupSimulation {
     final int broker;
     final Coordinator<GroupRequest, GroupResponse, GroupRecord> core;
     private final Map<Long, Answer> asked = new HashMap<>();
+    private final Set<GroupRequest> accepted = new HashSet<>();
     private long nextToken;
     private long lastBatch;
     boolean gone;
@@ -415,7 +419,14 @@ public final class GroupSimulation {
               mutated(request),
               response -> {
                 count(request.getClass().getSimpleName() + "-" + response.error());
-                ghost.answered(delivery, request, response);
+                // A repetition of a commit that this coordinator has accepted commits nothing.
+                boolean isRepeated =
+                    request instanceof CommitOffsets
+                        && response.error() == ErrorCode.NONE
+                        && !coordinator.accepted.add(request);
+                if (!isRepeated) {
+                  ghost.answered(delivery, request, response);
+                }
                 send(() -> answer.accept(response));
                 if (mutant == Mutant.ASSIGN_BEFORE_REVOKE
                     && request instanceof Heartbeat heartbeat
