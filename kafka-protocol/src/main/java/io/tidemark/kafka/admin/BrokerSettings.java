@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.kafka.common.config.ConfigDef.Type;
+import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
@@ -62,10 +62,10 @@ final class BrokerSettings {
     return all;
   }
 
-  private static Type typeOf(Object value) {
+  private static ConfigDef.Type typeOf(Object value) {
     if (value instanceof Number) {
-      return value instanceof Long ? Type.LONG : Type.INT;
+      return value instanceof Long ? ConfigDef.Type.LONG : ConfigDef.Type.INT;
     }
-    return value instanceof Boolean ? Type.BOOLEAN : Type.STRING;
+    return value instanceof Boolean ? ConfigDef.Type.BOOLEAN : ConfigDef.Type.STRING;
   }
 }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigDef.Type;
+import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ValidList;
 import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigException;
@@ -49,57 +49,57 @@ final class TopicSettings {
   /**
    * @param range null for any value of the type
    */
-  private record Definition(Type type, Object usual, Validator range) {}
+  private record Definition(ConfigDef.Type type, Object usual, Validator range) {}
 
   private static final Map<String, Definition> DEFINITIONS = new TreeMap<>();
 
   static {
-    define("cleanup.policy", Type.LIST, "delete", ValidList.in("compact", "delete"));
-    define("compression.gzip.level", Type.INT, -1, between(-1, 9));
-    define("compression.lz4.level", Type.INT, 9, between(1, 17));
+    define("cleanup.policy", ConfigDef.Type.LIST, "delete", ValidList.in("compact", "delete"));
+    define("compression.gzip.level", ConfigDef.Type.INT, -1, between(-1, 9));
+    define("compression.lz4.level", ConfigDef.Type.INT, 9, between(1, 17));
     define(
         "compression.type",
-        Type.STRING,
+        ConfigDef.Type.STRING,
         "producer",
         in("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"));
-    define("compression.zstd.level", Type.INT, 3, between(-131_072, 22));
-    define("delete.retention.ms", Type.LONG, 86_400_000L, atLeast(0));
-    define("errors.deadletterqueue.group.enable", Type.BOOLEAN, false, null);
-    define("file.delete.delay.ms", Type.LONG, 60_000L, atLeast(0));
-    define("flush.messages", Type.LONG, Long.MAX_VALUE, atLeast(1));
-    define("flush.ms", Type.LONG, Long.MAX_VALUE, atLeast(0));
-    define("follower.replication.throttled.replicas", Type.LIST, "", TopicSettings::checkReplicas);
-    define("index.interval.bytes", Type.INT, 4_096, atLeast(0));
-    define("leader.replication.throttled.replicas", Type.LIST, "", TopicSettings::checkReplicas);
-    define("local.retention.bytes", Type.LONG, -2L, atLeast(-2));
-    define("local.retention.ms", Type.LONG, -2L, atLeast(-2));
-    define("max.compaction.lag.ms", Type.LONG, Long.MAX_VALUE, atLeast(1));
-    define("max.decompressed.message.bytes", Type.INT, 2_147_483_639, between(1, 2_147_483_639));
-    define("max.message.bytes", Type.INT, 1_048_588, atLeast(0));
-    define("message.timestamp.after.max.ms", Type.LONG, 3_600_000L, atLeast(0));
-    define("message.timestamp.before.max.ms", Type.LONG, Long.MAX_VALUE, atLeast(0));
-    define("message.timestamp.type", Type.STRING, "CreateTime", in("CreateTime", "LogAppendTime"));
-    define("min.cleanable.dirty.ratio", Type.DOUBLE, 0.5, between(0, 1));
-    define("min.compaction.lag.ms", Type.LONG, 0L, atLeast(0));
-    define("min.insync.replicas", Type.INT, 1, atLeast(1));
-    define("preallocate", Type.BOOLEAN, false, null);
-    define("remote.copy.lag.bytes", Type.LONG, -1L, atLeast(-1));
-    define("remote.copy.lag.ms", Type.LONG, 0L, atLeast(-1));
-    define("remote.log.copy.disable", Type.BOOLEAN, false, null);
-    define("remote.log.delete.on.disable", Type.BOOLEAN, false, null);
-    define("remote.storage.enable", Type.BOOLEAN, false, null);
-    define("retention.bytes", Type.LONG, -1L, null);
-    define("retention.ms", Type.LONG, -1L, atLeast(-1));
-    define("segment.bytes", Type.INT, 1_073_741_824, atLeast(1_048_576));
-    define("segment.index.bytes", Type.INT, 10_485_760, atLeast(4));
-    define("segment.jitter.ms", Type.LONG, 0L, atLeast(0));
-    define("segment.ms", Type.LONG, 604_800_000L, atLeast(1));
-    define("unclean.leader.election.enable", Type.BOOLEAN, false, null);
+    define("compression.zstd.level", ConfigDef.Type.INT, 3, between(-131_072, 22));
+    define("delete.retention.ms", ConfigDef.Type.LONG, 86_400_000L, atLeast(0));
+    define("errors.deadletterqueue.group.enable", ConfigDef.Type.BOOLEAN, false, null);
+    define("file.delete.delay.ms", ConfigDef.Type.LONG, 60_000L, atLeast(0));
+    define("flush.messages", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
+    define("flush.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
+    define("follower.replication.throttled.replicas", ConfigDef.Type.LIST, "", TopicSettings::checkReplicas);
+    define("index.interval.bytes", ConfigDef.Type.INT, 4_096, atLeast(0));
+    define("leader.replication.throttled.replicas", ConfigDef.Type.LIST, "", TopicSettings::checkReplicas);
+    define("local.retention.bytes", ConfigDef.Type.LONG, -2L, atLeast(-2));
+    define("local.retention.ms", ConfigDef.Type.LONG, -2L, atLeast(-2));
+    define("max.compaction.lag.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
+    define("max.decompressed.message.bytes", ConfigDef.Type.INT, 2_147_483_639, between(1, 2_147_483_639));
+    define("max.message.bytes", ConfigDef.Type.INT, 1_048_588, atLeast(0));
+    define("message.timestamp.after.max.ms", ConfigDef.Type.LONG, 3_600_000L, atLeast(0));
+    define("message.timestamp.before.max.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
+    define("message.timestamp.type", ConfigDef.Type.STRING, "CreateTime", in("CreateTime", "LogAppendTime"));
+    define("min.cleanable.dirty.ratio", ConfigDef.Type.DOUBLE, 0.5, between(0, 1));
+    define("min.compaction.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
+    define("min.insync.replicas", ConfigDef.Type.INT, 1, atLeast(1));
+    define("preallocate", ConfigDef.Type.BOOLEAN, false, null);
+    define("remote.copy.lag.bytes", ConfigDef.Type.LONG, -1L, atLeast(-1));
+    define("remote.copy.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(-1));
+    define("remote.log.copy.disable", ConfigDef.Type.BOOLEAN, false, null);
+    define("remote.log.delete.on.disable", ConfigDef.Type.BOOLEAN, false, null);
+    define("remote.storage.enable", ConfigDef.Type.BOOLEAN, false, null);
+    define("retention.bytes", ConfigDef.Type.LONG, -1L, null);
+    define("retention.ms", ConfigDef.Type.LONG, -1L, atLeast(-1));
+    define("segment.bytes", ConfigDef.Type.INT, 1_073_741_824, atLeast(1_048_576));
+    define("segment.index.bytes", ConfigDef.Type.INT, 10_485_760, atLeast(4));
+    define("segment.jitter.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
+    define("segment.ms", ConfigDef.Type.LONG, 604_800_000L, atLeast(1));
+    define("unclean.leader.election.enable", ConfigDef.Type.BOOLEAN, false, null);
   }
 
   private TopicSettings() {}
 
-  private static void define(String name, Type type, Object usual, Validator range) {
+  private static void define(String name, ConfigDef.Type type, Object usual, Validator range) {
     DEFINITIONS.put(name, new Definition(type, usual, range));
   }
 
@@ -118,7 +118,7 @@ final class TopicSettings {
    * @throws ConfigException unless items can be appended to this setting
    */
   static void requireList(String name) {
-    if (DEFINITIONS.containsKey(name) && DEFINITIONS.get(name).type() != Type.LIST) {
+    if (DEFINITIONS.containsKey(name) && DEFINITIONS.get(name).type() != ConfigDef.Type.LIST) {
       throw new ConfigException("%s is not a list; set its whole value".formatted(name));
     }
   }
@@ -191,7 +191,7 @@ final class TopicSettings {
     if (!ignored.isEmpty()) {
       // As a default, so that tools do not copy it or try to remove it.
       all.add(
-          entry(WITHOUT_EFFECT, String.join(",", ignored), Type.LIST, ConfigSource.DEFAULT_CONFIG)
+          entry(WITHOUT_EFFECT, String.join(",", ignored), ConfigDef.Type.LIST, ConfigSource.DEFAULT_CONFIG)
               .setReadOnly(true));
     }
     return all;
@@ -209,7 +209,7 @@ final class TopicSettings {
   }
 
   static DescribeConfigsResourceResult entry(
-      String name, String value, Type type, ConfigSource source) {
+      String name, String value, ConfigDef.Type type, ConfigSource source) {
     return new DescribeConfigsResourceResult()
         .setName(name)
         .setValue(value)
