@@ -19,6 +19,9 @@ final class GroupLog {
   /** Until then too few replicas are in sync. */
   long refusing;
 
+  /** On average, the result of one of so many appends is unknown. */
+  int appendsPerRestart = 20;
+
   GroupLog(GroupSimulation sim) {
     this.sim = sim;
   }
@@ -52,7 +55,7 @@ final class GroupLog {
       coordinator.stop();
       return;
     }
-    if (sim.random.nextInt(20) == 0) {
+    if (sim.random.nextInt(appendsPerRestart) == 0) {
       // It takes too long: committed later, and not reported.
       sim.after(200 * MS, () -> commitUpTo(last, batchEpoch));
       sim.unknown(coordinator);

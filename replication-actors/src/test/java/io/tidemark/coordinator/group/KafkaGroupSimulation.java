@@ -59,6 +59,9 @@ final class KafkaGroupSimulation {
   /** The number of partitions that the last leader of the classic members has assigned. */
   int assignedPartitions;
 
+  /** Each new coordinator renews all sessions, so they expire only when moves are rare. */
+  private final boolean movesRarely;
+
   private final List<Kind> kinds;
   private final List<SimulatedCopier> members = new ArrayList<>();
   private int nextName;
@@ -69,6 +72,10 @@ final class KafkaGroupSimulation {
     isCalm = sim.random.nextInt(3) == 0;
     usesTransactions = sim.random.nextInt(3) > 0;
     kinds = MIXES.get(sim.random.nextInt(MIXES.size()));
+    movesRarely = !isCalm && sim.random.nextInt(3) > 0;
+    if (movesRarely) {
+      sim.log.appendsPerRestart = 2_000;
+    }
     ledger = new CopyLedger(sim, isCalm || usesTransactions);
     transactions = new SimulatedTransactions(sim);
     mutants = new KafkaMutants(sim, ledger);
@@ -182,7 +189,7 @@ final class KafkaGroupSimulation {
     members.removeIf(SimulatedCopier::isGone);
     SimulatedCopier one =
         members.isEmpty() ? null : members.get(sim.random.nextInt(members.size()));
-    int fault = sim.random.nextInt(isCalm ? 9 : 14);
+    int fault = sim.random.nextInt(movesRarely ? 2 : 0, isCalm ? 9 : 14);
     if (fault < 3) {
       sim.failOver(1 + sim.random.nextInt(GroupSimulation.BROKERS));
     } else if (fault < 5 || one == null) {
@@ -198,7 +205,7 @@ final class KafkaGroupSimulation {
     } else if (fault == 10) {
       sim.log.refusing = sim.now + sim.random.nextInt(1_500) * MS;
     } else {
-      one.pausedUntil = sim.now + sim.random.nextInt(2 * SESSION_MS) * MS;
+      one.pausedUntil = sim.now + sim.random.nextInt(3 * SESSION_MS) * MS;
       if (fault == 11 && one.instanceId != null) {
         sim.count("static-twice");
         start(one.instanceId);
