@@ -43,25 +43,38 @@ class EventFieldsTest {
           new SnapshotTaken(SNAPSHOT, 30),
           new SnapshotInstalled(SNAPSHOT),
           new VoteRecorded(new QuorumVote(4, -1, 1, DIRECTORY)),
-          new VotersRecorded(VOTERS));
+          new VotersRecorded(VOTERS),
+          new LogEvent.CleaningStarted(true),
+          new LogEvent.CleaningStopped(),
+          new LogEvent.BatchesCleaned(new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null));
 
   private static FoundEntry entry(LogEvent event) {
     StoredEntry stored = new StoredEntry(1, 2, 3, "m", "", "w", ByteBuffer.allocate(0));
     return EventFields.entryOf(stored, Path.of("segment"), 64, event);
   }
 
+  private static Stream<Class<?>> kindsOf(Class<?> type) {
+    return type.isSealed()
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(EventFieldsTest::kindsOf)
+        : Stream.of(type);
+  }
+
   @Test
   void every_log_event_has_a_kind_and_its_fields() {
     Set<Class<?>> covered = ALL.stream().map(Object::getClass).collect(Collectors.toSet());
     Set<Class<?>> events =
-        Stream.of(LogEvent.class.getPermittedSubclasses()).collect(Collectors.toSet());
+        kindsOf(LogEvent.class).collect(Collectors.toSet());
     assertEquals(events, covered);
 
     for (LogEvent event : ALL) {
       FoundEntry entry = entry(event);
-      assertTrue(!entry.event().isEmpty() && !entry.fields().isEmpty(), event::toString);
+      boolean hasContent =
+          event.getClass().getRecordComponents().length > 0
+              && !(event instanceof LogEvent.BatchesCleaned);
+      assertTrue(!entry.event().isEmpty(), event::toString);
+      assertEquals(hasContent, !entry.fields().isEmpty(), event::toString);
     }
-    assertEquals(10, ALL.stream().map(event -> entry(event).event()).distinct().count());
+    assertEquals(13, ALL.stream().map(event -> entry(event).event()).distinct().count());
     assertEquals(
         "{startOffset=30, endOffset=40, epoch=3, contentBytes=7, voters=[1 %s host:1]}"
             .formatted(DIRECTORY),

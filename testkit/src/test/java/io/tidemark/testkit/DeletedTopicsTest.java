@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class DeletedTopicsTest {
   private static final int TOPICS = Integer.getInteger("tidemark.deleted-topics", 40);
   private static final int AT_ONCE = 20;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Each partition has one object of these classes. */
   private static final Set<String> PER_PARTITION =
@@ -56,16 +56,19 @@ class DeletedTopicsTest {
     createAndDelete(0);
     awaitOnly(folders, directory);
     long startBefore = restart();
-    createAndDelete(AT_ONCE);
+    // The first half fills the bounded caches of Akka and of the JVM.
+    for (int first = AT_ONCE; first < AT_ONCE + TOPICS; first += AT_ONCE) {
+      createAndDelete(first);
+    }
     awaitOnly(folders, directory);
     long heapBefore = heap();
 
-    for (int first = 2 * AT_ONCE; first < 2 * AT_ONCE + TOPICS; first += AT_ONCE) {
+    for (int first = AT_ONCE + TOPICS; first < AT_ONCE + 2 * TOPICS; first += AT_ONCE) {
       createAndDelete(first);
     }
 
     awaitOnly(folders, directory);
-    await().atMost(PATIENCE).until(() -> fewerThan(objects));
+    await().atMost(TIMEOUT).until(() -> fewerThan(objects));
     long grown = heap() - heapBefore;
     assertEquals(List.of(), OpenHandles.ofDeletedFilesIn(directory));
     assertEquals(2, Files.readAllLines(directory.resolve("journal/.manifest")).size());
@@ -109,7 +112,7 @@ class DeletedTopicsTest {
   }
 
   private static void awaitOnly(List<Path> folders, Path directory) {
-    await().atMost(PATIENCE).untilAsserted(() -> assertEquals(folders, foldersIn(directory)));
+    await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(folders, foldersIn(directory)));
   }
 
   /** The folders of partitions, and those that wait for their deletion. */

@@ -44,7 +44,7 @@ class RangeRepairTest {
   private static final int MIB = Integer.getInteger("tidemark.repair.mib", 16);
   private static final int RECORD_BYTES = 16 << 10;
   private static final int RECORDS = 200;
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
   @RegisterExtension
@@ -117,7 +117,7 @@ class RangeRepairTest {
   private void assertAllBecomeWhole(int records, List<Path> damaged) throws IOException {
     int[][] next = new int[NODES.size() + 1][1];
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> {
               boolean all = true;
@@ -126,10 +126,10 @@ class RangeRepairTest {
               }
               return all;
             });
-    await().atMost(PATIENCE).until(() -> damaged.stream().noneMatch(Files::exists));
+    await().atMost(TIMEOUT).until(() -> damaged.stream().noneMatch(Files::exists));
     TIDEMARK.awaitInSync(topic);
     for (Path directory : directories.values()) {
-      await().atMost(PATIENCE).until(() -> OpenHandles.ofDeletedFilesIn(directory).isEmpty());
+      await().atMost(TIMEOUT).until(() -> OpenHandles.ofDeletedFilesIn(directory).isEmpty());
     }
   }
 
