@@ -22,9 +22,9 @@ public final class ProducerStates {
 
   /**
    * Maximum number of producers. Beyond it, {@link ProducerIds#toForget} chooses among those that
-   * no transaction needs.
+   * no transaction needs. That forgets a hundredth, so at least 10,000 stay.
    */
-  static final int MAX_PRODUCERS = 10_000;
+  static final int MAX_PRODUCERS = 10_100;
 
   /** One batch of a producer. Sequences wrap at 2³¹−1. */
   public record Batch(

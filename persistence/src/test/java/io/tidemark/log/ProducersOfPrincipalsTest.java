@@ -43,6 +43,6 @@ class ProducersOfPrincipalsTest {
       states = states.append(batchOf(1, i), i, i);
     }
 
-    assertEquals(ProducerStates.MAX_PRODUCERS - 100 + 1, states.asMap().size());
+    assertEquals(10_000, states.asMap().size());
   }
 }

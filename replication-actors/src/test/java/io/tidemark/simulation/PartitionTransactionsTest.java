@@ -181,8 +181,8 @@ class PartitionTransactionsTest {
   }
 
   @Test
-  void t17_an_open_transaction_is_not_forgotten_among_10001_producers() {
-    for (int i = 1; i <= 10_000; i++) {
+  void t17_an_open_transaction_is_not_forgotten_among_too_many_producers() {
+    for (int i = 1; i <= 10_100; i++) {
       var sent = s.send(s.leader(), s.plain(1_000_000 + i, "x"));
       if (i % 20 == 0) {
         s.await(sent);
@@ -191,7 +191,7 @@ class PartitionTransactionsTest {
 
     assertEquals("", s.read(0));
     assertEquals(0, s.ask(s.request(a, 0, 0, "a1")).baseOffset());
-    assertEquals(10_000, s.log(s.leader()).producers().asMap().size());
+    assertEquals(10_001, s.log(s.leader()).producers().asMap().size());
   }
 
   @Test
