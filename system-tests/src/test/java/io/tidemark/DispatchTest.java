@@ -59,6 +59,10 @@ class DispatchTest {
               "refused: a quorum does not want them",
               "CheckCompaction CheckRetention Clean FindAndAnswer ForgetPeer Forward ProposeIsr Verify"),
           new Exemption(
+              "DiskWork BrokerEffect",
+              "refused: BrokerNode does the others",
+              "Answer AskController Left Refused Remove Report Stop TakeView"),
+          new Exemption(
               "FollowerRole LogEvent",
               "no others take records away",
               "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"

@@ -140,6 +140,8 @@ class EntityFailoverTest {
             Map.of(
                 "akka.remote.artery.canonical.port",
                 FreePorts.find(1).get(0),
+                "tidemark.ports.client",
+                0,
                 "tidemark.broker.id",
                 id,
                 "tidemark.storage.directory",
