@@ -71,7 +71,7 @@ abstract class BatchCollector implements EntrySource.Visitor {
       return false;
     }
     if (event instanceof LogEvent.BatchesAppended appended
-        && !addAll(appended.content().list(), log.layout().cuts(), sequenceNr)) {
+        && !addAll(appended.content().list(), log.layout().truncations(), sequenceNr)) {
       return false;
     }
     nextSequenceNr = sequenceNr + 1;

@@ -225,7 +225,7 @@ public final class BatchReader {
       return List.of();
     }
     return appended.content().list().stream()
-        .filter(batch -> log.layout().cuts().isLive(batch.baseOffset(), sequenceNr))
+        .filter(batch -> log.layout().truncations().isLive(batch.baseOffset(), sequenceNr))
         .toList();
   }
 }

@@ -88,8 +88,8 @@ public record Cleaning(
     List<RecordBatch> batches = event.content().list();
     Layout written = running.written();
     if (!batches.isEmpty()) {
-      MaxTimestamp newest = MaxTimestamp.of(batches, event.writtenAt());
-      written = written.append(batches.get(0).baseOffset(), sequenceNr, size, newest, true);
+      MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.writtenAt());
+      written = written.append(batches.get(0).baseOffset(), sequenceNr, size, maxTimestamp, true);
     }
     if (event.completed() == null) {
       Running next = new Running(running.began(), running.pinned(), running.deadBefore(), written);

@@ -5,9 +5,10 @@ package io.tidemark.log;
  *
  * @param endPosition total size of live batches from the log's first one ever to its end. After a
  *     truncation, it may still count some truncated batches of the last span
- * @param newest age of the records after the index's last point
+ * @param maxTimestamp age of the records after the index's last point
  */
-record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestamp newest) {
+record Layout(
+    OffsetIndex index, Truncations truncations, long endPosition, MaxTimestamp maxTimestamp) {
   static final Layout EMPTY =
       new Layout(OffsetIndex.EMPTY, Truncations.NONE, 0, MaxTimestamp.OF_NONE);
 
@@ -39,43 +40,43 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
             || index.isEmpty()
             || endPosition - index.last().position() >= spanBytes()
             // A read must find the first event after a truncation without reading dead ones.
-            || isFirstBehindCut(sequenceNr);
+            || isFirstAfterTruncation(sequenceNr);
     return due
         ? new Layout(
-            index.add(baseOffset, sequenceNr, endPosition, newest),
-            cuts,
+            index.add(baseOffset, sequenceNr, endPosition, maxTimestamp),
+            truncations,
             endPosition + bytes,
             records)
-        : new Layout(index, cuts, endPosition + bytes, newest.and(records));
+        : new Layout(index, truncations, endPosition + bytes, maxTimestamp.and(records));
   }
 
-  private boolean isFirstBehindCut(long sequenceNr) {
-    if (cuts.list().isEmpty()) {
+  private boolean isFirstAfterTruncation(long sequenceNr) {
+    if (truncations.list().isEmpty()) {
       return false;
     }
-    long lastCut = cuts.list().get(cuts.list().size() - 1).firstLiveSequenceNr();
+    long lastCut = truncations.list().get(truncations.list().size() - 1).firstLiveSequenceNr();
     return index.last().sequenceNr() < lastCut && lastCut <= sequenceNr;
   }
 
   Layout truncateFromEnd(long endOffset, long sequenceNr) {
     OffsetIndex kept = index.truncateFromEnd(endOffset);
-    Truncations cut = cuts.add(endOffset, sequenceNr);
+    Truncations cut = truncations.add(endOffset, sequenceNr);
     if (kept.size() == index.size()) {
-      return new Layout(kept, cut, endPosition, newest);
+      return new Layout(kept, cut, endPosition, maxTimestamp);
     }
     return new Layout(
         kept,
         cut,
         index.point(kept.size()).position(),
-        kept.isEmpty() ? MaxTimestamp.OF_NONE : kept.last().newest());
+        kept.isEmpty() ? MaxTimestamp.OF_NONE : kept.last().maxTimestamp());
   }
 
   Layout truncateFromStart(long startOffset) {
     return new Layout(
         index.truncateFromStart(startOffset),
-        cuts.truncateFromStart(startOffset),
+        truncations.truncateFromStart(startOffset),
         endPosition,
-        newest);
+        maxTimestamp);
   }
 
   /** Like {@link #truncateFromStart}, but also drops the last span if it ends at the offset. */
@@ -83,7 +84,10 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
     return offset < endOffset
         ? truncateFromStart(offset)
         : new Layout(
-            OffsetIndex.EMPTY, cuts.truncateFromStart(offset), endPosition, MaxTimestamp.OF_NONE);
+            OffsetIndex.EMPTY,
+            truncations.truncateFromStart(offset),
+            endPosition,
+            MaxTimestamp.OF_NONE);
   }
 
   /** Returns whether the last span begins before this event. */
@@ -94,7 +98,7 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
   /** Returns whether a span begins before this event, or the log was truncated after it. */
   boolean hasDeadBatchesAround(long sequenceNr) {
     return !index.isEmpty() && index.point(0).sequenceNr() < sequenceNr
-        || cuts.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
+        || truncations.list().stream().anyMatch(cut -> cut.firstLiveSequenceNr() > sequenceNr);
   }
 
   /** Size of all spans. */
@@ -137,7 +141,7 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
       boolean isLast = isLast(expired);
       long behind = isLast ? endPosition : index.point(expired + 1).position();
       boolean tooMuch = retentionBytes >= 0 && endPosition - behind >= retentionBytes;
-      MaxTimestamp records = isLast ? newest : index.point(expired).newest();
+      MaxTimestamp records = isLast ? maxTimestamp : index.point(expired).maxTimestamp();
       if (!tooMuch && records.agesFrom() >= oldestTimestamp) {
         break;
       }
@@ -181,7 +185,7 @@ record Layout(OffsetIndex index, Truncations cuts, long endPosition, MaxTimestam
     if (span < index.size()) {
       return index.point(span).offset();
     }
-    return newest.timestamp() >= timestamp && !index.isEmpty()
+    return maxTimestamp.timestamp() >= timestamp && !index.isEmpty()
         ? index.last().offset()
         : Long.MAX_VALUE;
   }

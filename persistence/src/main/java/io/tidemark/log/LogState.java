@@ -300,9 +300,10 @@ public record LogState(
       end = batch.nextOffset();
     }
     int size = event.batches().remaining();
-    MaxTimestamp newest = MaxTimestamp.of(batches, event.appendedAt());
+    MaxTimestamp maxTimestamp = MaxTimestamp.of(batches, event.appendedAt());
     boolean behindPass = layout.lastSpanPrecedes(cleaning.lastEvent());
-    Layout newLayout = layout.append(batches.get(0).baseOffset(), seq, size, newest, behindPass);
+    Layout newLayout =
+        layout.append(batches.get(0).baseOffset(), seq, size, maxTimestamp, behindPass);
     long hw = Math.max(start, Math.min(event.highWatermark(), end));
     QuorumLogState newQuorum = quorum.with(newVoters.committed(hw));
     return new LogState(

@@ -42,7 +42,7 @@ final class LogStateCodec {
 
   private static int sizeOf(Layout layout) {
     return (4 + layout.index().size() * OffsetIndex.POINT_BYTES)
-        + (4 + layout.cuts().list().size() * 16)
+        + (4 + layout.truncations().list().size() * 16)
         + 3 * 8;
   }
 
@@ -123,19 +123,19 @@ final class LogStateCodec {
     for (int i = 0; i < index.size(); i++) {
       OffsetIndex.Point point = index.point(i);
       out.putLong(point.offset()).putLong(point.sequenceNr());
-      put(out.putLong(point.position()), point.newest());
+      put(out.putLong(point.position()), point.maxTimestamp());
     }
-    List<Cut> cuts = layout.cuts().list();
-    out.putInt(cuts.size());
-    cuts.forEach(cut -> out.putLong(cut.offset()).putLong(cut.firstLiveSequenceNr()));
-    put(out.putLong(layout.endPosition()), layout.newest());
+    List<Cut> truncations = layout.truncations().list();
+    out.putInt(truncations.size());
+    truncations.forEach(cut -> out.putLong(cut.offset()).putLong(cut.firstLiveSequenceNr()));
+    put(out.putLong(layout.endPosition()), layout.maxTimestamp());
   }
 
-  private static void put(ByteBuffer out, MaxTimestamp newest) {
-    out.putLong(newest.timestamp()).putLong(newest.agesFrom());
+  private static void put(ByteBuffer out, MaxTimestamp maxTimestamp) {
+    out.putLong(maxTimestamp.timestamp()).putLong(maxTimestamp.agesFrom());
   }
 
-  private static MaxTimestamp newest(ByteBuffer in) {
+  private static MaxTimestamp maxTimestamp(ByteBuffer in) {
     return new MaxTimestamp(in.getLong(), in.getLong());
   }
 
@@ -214,12 +214,12 @@ final class LogStateCodec {
   private static Layout layout(ByteBuffer in) {
     OffsetIndex index = OffsetIndex.EMPTY;
     for (int left = in.getInt(); left > 0; left--) {
-      index = index.plus(in.getLong(), in.getLong(), in.getLong(), newest(in));
+      index = index.plus(in.getLong(), in.getLong(), in.getLong(), maxTimestamp(in));
     }
-    List<Cut> cuts = new ArrayList<>();
+    List<Cut> truncations = new ArrayList<>();
     for (int left = in.getInt(); left > 0; left--) {
-      cuts.add(new Cut(in.getLong(), in.getLong()));
+      truncations.add(new Cut(in.getLong(), in.getLong()));
     }
-    return new Layout(index, new Truncations(cuts), in.getLong(), newest(in));
+    return new Layout(index, new Truncations(truncations), in.getLong(), maxTimestamp(in));
   }
 }

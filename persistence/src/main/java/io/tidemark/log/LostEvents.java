@@ -89,7 +89,7 @@ public final class LostEvents {
   public static List<RecordBatch> liveBatches(LogState log, long sequenceNr, LogEvent event) {
     return event instanceof LogEvent.BatchesAppended appended
         ? appended.content().list().stream()
-            .filter(it -> log.layout().cuts().isLive(it.baseOffset(), sequenceNr))
+            .filter(it -> log.layout().truncations().isLive(it.baseOffset(), sequenceNr))
             .toList()
         : List.of();
   }

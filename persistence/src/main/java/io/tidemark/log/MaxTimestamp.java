@@ -15,11 +15,11 @@ record MaxTimestamp(long timestamp, long agesFrom) {
   static final MaxTimestamp OF_NONE = new MaxTimestamp(Long.MIN_VALUE, Long.MIN_VALUE);
 
   static MaxTimestamp of(List<RecordBatch> batches, long appendedAt) {
-    MaxTimestamp newest = OF_NONE;
+    MaxTimestamp maxTimestamp = OF_NONE;
     for (RecordBatch batch : batches) {
-      newest = newest.and(of(batch.maxTimestamp(), appendedAt));
+      maxTimestamp = maxTimestamp.and(of(batch.maxTimestamp(), appendedAt));
     }
-    return newest;
+    return maxTimestamp;
   }
 
   /** Records without either time never expire. */

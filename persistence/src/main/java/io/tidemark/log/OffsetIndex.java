@@ -19,12 +19,16 @@ final class OffsetIndex {
    *
    * @param sequenceNr the event whose first record has {@code offset}
    * @param position total size of the live batches before the span, from the log's first one ever
-   * @param newest age of the span's records, as known when the next span began
-   * @param newestSoFar the latest timestamp in this span and all earlier ones. It never decreases,
-   *     which allows a binary search
+   * @param maxTimestamp age of the span's records, as known when the next span began
+   * @param maxTimestampSoFar the latest timestamp in this span and all earlier ones. It never
+   *     decreases, which allows a binary search
    */
   record Point(
-      long offset, long sequenceNr, long position, MaxTimestamp newest, long newestSoFar) {}
+      long offset,
+      long sequenceNr,
+      long position,
+      MaxTimestamp maxTimestamp,
+      long maxTimestampSoFar) {}
 
   static final OffsetIndex EMPTY = new OffsetIndex(TreePVector.empty());
 
@@ -61,17 +65,17 @@ final class OffsetIndex {
   }
 
   /** Adds a point that was read from a snapshot. */
-  OffsetIndex plus(long offset, long sequenceNr, long position, MaxTimestamp newest) {
-    Point point = new Point(offset, sequenceNr, position, newest, Long.MIN_VALUE);
-    return new OffsetIndex(with(points.plus(point), size(), newest));
+  OffsetIndex plus(long offset, long sequenceNr, long position, MaxTimestamp maxTimestamp) {
+    Point point = new Point(offset, sequenceNr, position, maxTimestamp, Long.MIN_VALUE);
+    return new OffsetIndex(with(points.plus(point), size(), maxTimestamp));
   }
 
-  private static PVector<Point> with(PVector<Point> points, int i, MaxTimestamp newest) {
+  private static PVector<Point> with(PVector<Point> points, int i, MaxTimestamp maxTimestamp) {
     Point point = points.get(i);
-    long before = i == 0 ? Long.MIN_VALUE : points.get(i - 1).newestSoFar();
-    long soFar = Math.max(before, newest.timestamp());
+    long before = i == 0 ? Long.MIN_VALUE : points.get(i - 1).maxTimestampSoFar();
+    long soFar = Math.max(before, maxTimestamp.timestamp());
     return points.with(
-        i, new Point(point.offset(), point.sequenceNr(), point.position(), newest, soFar));
+        i, new Point(point.offset(), point.sequenceNr(), point.position(), maxTimestamp, soFar));
   }
 
   OffsetIndex truncateFromEnd(long endOffset) {
@@ -94,8 +98,8 @@ final class OffsetIndex {
     }
     // The removed spans may have had the latest timestamp so far.
     for (int i = 0; i < kept.size(); i++) {
-      PVector<Point> corrected = with(kept, i, kept.get(i).newest());
-      if (corrected.get(i).newestSoFar() == kept.get(i).newestSoFar()) {
+      PVector<Point> corrected = with(kept, i, kept.get(i).maxTimestamp());
+      if (corrected.get(i).maxTimestampSoFar() == kept.get(i).maxTimestampSoFar()) {
         break;
       }
       kept = corrected;
@@ -123,7 +127,7 @@ final class OffsetIndex {
    * is none.
    */
   int firstAtOrAfter(long timestamp) {
-    return BinarySearch.first(points, point -> point.newestSoFar() >= timestamp);
+    return BinarySearch.first(points, point -> point.maxTimestampSoFar() >= timestamp);
   }
 
   @Override

@@ -46,7 +46,8 @@ class EventFieldsTest {
           new VotersRecorded(VOTERS),
           new LogEvent.CleaningStarted(true),
           new LogEvent.CleaningStopped(),
-          new LogEvent.BatchesCleaned(new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null));
+          new LogEvent.BatchesCleaned(
+              new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null));
 
   private static FoundEntry entry(LogEvent event) {
     StoredEntry stored = new StoredEntry(1, 2, 3, "m", "", "w", ByteBuffer.allocate(0));
@@ -62,8 +63,7 @@ class EventFieldsTest {
   @Test
   void every_log_event_has_a_kind_and_its_fields() {
     Set<Class<?>> covered = ALL.stream().map(Object::getClass).collect(Collectors.toSet());
-    Set<Class<?>> events =
-        kindsOf(LogEvent.class).collect(Collectors.toSet());
+    Set<Class<?>> events = kindsOf(LogEvent.class).collect(Collectors.toSet());
     assertEquals(events, covered);
 
     for (LogEvent event : ALL) {

@@ -149,7 +149,7 @@ class LargeLogTest {
     long huge = 40 * GIB / BATCH;
     Layout layout = new Layout(OffsetIndex.EMPTY, Truncations.NONE, 0, MaxTimestamp.OF_NONE);
     layout = layout.append(0, 1, BATCH, new MaxTimestamp(0, 0));
-    layout = new Layout(layout.index(), Truncations.NONE, 40 * GIB, layout.newest());
+    layout = new Layout(layout.index(), Truncations.NONE, 40 * GIB, layout.maxTimestamp());
     for (long i = huge; i < 2 * huge; i++) {
       layout = append(layout, i, i);
     }

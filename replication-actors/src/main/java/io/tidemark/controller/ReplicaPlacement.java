@@ -58,7 +58,7 @@ public final class ReplicaPlacement {
 
   /**
    * Position of the first leader of a new topic: the broker that leads the fewest partitions.
-   * Otherwise, the leaders of many small topics would be distributed by chance.
+   * Otherwise, the leaders of many small topics would be distributed at random.
    *
    * @param preferred the preferred leader of each existing partition
    * @param toss selects between brokers with equally few leaderships; any number

@@ -75,7 +75,7 @@ final class BrokerShell {
             new BrokerCore.Setup(
                 BrokerFixtures.registration(
                     node.id,
-                    sim.chance.uuid(),
+                    sim.random.uuid(),
                     node.directory(),
                     null,
                     ClusterTopology.address(node.id),
@@ -87,13 +87,13 @@ final class BrokerShell {
                 node.stored(),
                 node.quarantined(),
                 sim.shape.voters(),
-                sim.chance::uuid));
+                sim.random::uuid));
     this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorRuntimeShell(this) : null;
     this.sessions = sim.profile == Profile.LEASES ? new SessionShell(this) : null;
   }
 
   void start() {
-    node.after(sim.chance.below(10 * MS), Kind.TIMER, "broker tick", this::tick);
+    node.after(sim.random.below(10 * MS), Kind.TIMER, "broker tick", this::tick);
     if (sessions != null) {
       sessions.start();
     }
@@ -292,7 +292,7 @@ final class BrokerShell {
       return;
     }
     node.after(
-        sim.chance.below(3 * MS),
+        sim.random.below(3 * MS),
         Kind.DISK,
         "a damaged log is quarantined",
         () -> {
@@ -309,7 +309,7 @@ final class BrokerShell {
       replica.stop();
     }
     node.after(
-        sim.chance.below(3 * MS),
+        sim.random.below(3 * MS),
         Kind.LOCAL,
         "removed",
         () -> give(new BrokerInput.ReplicaRemoved(partition)));
@@ -333,7 +333,7 @@ final class BrokerShell {
             give(new BrokerInput.ViewTaken(partition, view));
           }
         });
-    viewDeliveredAt = Math.max(viewDeliveredAt, sim.now + sim.chance.below(3 * MS));
+    viewDeliveredAt = Math.max(viewDeliveredAt, sim.now + sim.random.below(3 * MS));
     node.after(
         viewDeliveredAt - sim.now, Kind.LOCAL, view.state(), () -> viewsInFlight.remove().run());
   }

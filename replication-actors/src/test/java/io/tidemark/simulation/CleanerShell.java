@@ -30,7 +30,7 @@ final class CleanerShell {
         "compaction",
         () ->
             replica.give(
-                new ReplicaInput.CheckCompaction(sim.now / MS, disk(), sim.chance.uuid())));
+                new ReplicaInput.CheckCompaction(sim.now / MS, disk(), sim.random.uuid())));
   }
 
   private ReplicaInput.Disk disk() {
@@ -41,12 +41,12 @@ final class CleanerShell {
   /** Most steps take no time, so that passes do not use up the steps of a simulation. */
   void clean(Cleaner cleaner) {
     Simulation sim = replica.node.sim;
-    boolean slow = sim.chance.happens(0.15);
+    boolean slow = sim.random.happens(0.15);
     if (running && !slow) {
       next = cleaner;
     } else {
       replica.node.after(
-          slow ? sim.chance.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(cleaner));
+          slow ? sim.random.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(cleaner));
     }
   }
 

@@ -26,33 +26,33 @@ import java.util.function.Consumer;
 /** All who use the cluster. They run outside of it, by an exact clock. */
 final class Clients {
   private final Simulation sim;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private final ResponseChecker receipts;
   private final Map<String, UUID> topics = new LinkedHashMap<>();
   private final List<ProducerClient> producers = new ArrayList<>();
   private final List<ReaderClient> readers = new ArrayList<>();
   private final List<LagClient> lags = new ArrayList<>();
 
-  Clients(Simulation sim, SeededRandom chance) {
+  Clients(Simulation sim, SeededRandom random) {
     this.sim = sim;
-    this.chance = chance;
+    this.random = random;
     this.receipts = new ResponseChecker(sim);
     for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
-      topics.put(topic.name(), chance.uuid());
+      topics.put(topic.name(), random.uuid());
       if (sim.profile.hasCoordinators()) {
         continue;
       }
-      int writers = 1 + chance.below(2);
+      int writers = 1 + random.below(2);
       for (int i = 0; i < writers; i++) {
-        Acks acks = chance.oneOf(List.of(Acks.ALL, Acks.ALL, Acks.ALL, Acks.LEADER, Acks.NONE));
+        Acks acks = random.oneOf(List.of(Acks.ALL, Acks.ALL, Acks.ALL, Acks.LEADER, Acks.NONE));
         producers.add(
             new ProducerClient(
                 this, producers.size() + 1, topic, producers.isEmpty() ? Acks.ALL : acks));
       }
       lags.add(new LagClient(this, topic.name()));
       for (int i = 0; i < 2; i++) {
-        int partition = chance.below(topic.partitions());
-        int broker = i == 0 ? -1 : 1 + chance.below(sim.shape.nodes());
+        int partition = random.below(topic.partitions());
+        int broker = i == 0 ? -1 : 1 + random.below(sim.shape.nodes());
         readers.add(new ReaderClient(this, topic.name(), partition, broker));
       }
     }
@@ -62,8 +62,8 @@ final class Clients {
     return sim;
   }
 
-  SeededRandom chance() {
-    return chance;
+  SeededRandom random() {
+    return random;
   }
 
   ResponseChecker receipts() {
@@ -100,7 +100,7 @@ final class Clients {
   }
 
   void create(ClusterTopology.TopicSpec topic) {
-    UUID id = topics.computeIfAbsent(topic.name(), name -> chance.uuid());
+    UUID id = topics.computeIfAbsent(topic.name(), name -> random.uuid());
     CreateTopic request =
         new CreateTopic(id, topic.name(), topic.partitions(), topic.replicas(), topic.configs());
     askController(request, response -> {});
@@ -117,7 +117,7 @@ final class Clients {
   private void createInternal(String name) {
     if (!sim.invariants.image().topicsByName().containsKey(name)) {
       askController(
-          new CreateInternalTopic(name, topics.computeIfAbsent(name, it -> chance.uuid()), 1, 3),
+          new CreateInternalTopic(name, topics.computeIfAbsent(name, it -> random.uuid()), 1, 3),
           response -> {});
       after(100 * MS, "is the topic there?", () -> createInternal(name));
     }
@@ -138,7 +138,7 @@ final class Clients {
 
   private BrokerShell anyBroker() {
     for (int tries = 0; tries < 5; tries++) {
-      BrokerShell broker = chance.oneOf(sim.nodes()).broker();
+      BrokerShell broker = random.oneOf(sim.nodes()).broker();
       if (broker != null) {
         return broker;
       }
@@ -152,7 +152,7 @@ final class Clients {
     if (state == null || state.leader() < 0) {
       return;
     }
-    long offset = chance.below(sim.invariants.partition(id).ghost().end() + 1);
+    long offset = random.below(sim.invariants.partition(id).oracle().end() + 1);
     DeleteRecordsRequest request = new DeleteRecordsRequest(id, state.leaderEpoch(), offset);
     sim.network.send(
         0,

@@ -72,26 +72,26 @@ record ClusterTopology(
     }
   }
 
-  static ClusterTopology of(Profile profile, SeededRandom chance) {
-    int nodes = 3 + chance.below(3) / 2 + chance.below(4) / 3;
+  static ClusterTopology of(Profile profile, SeededRandom random) {
+    int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
     nodes = profile == Profile.SCRIPTED ? 3 : nodes;
-    int voters = nodes == 5 && chance.happens(0.3) ? 5 : 3;
+    int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
     List<TopicSpec> topics = new ArrayList<>();
-    int count = profile.hasCoordinators() ? 1 : 1 + chance.below(2);
+    int count = profile.hasCoordinators() ? 1 : 1 + random.below(2);
     for (int i = 0; i < count; i++) {
-      topics.add(topic("topic" + i, profile, nodes, chance));
+      topics.add(topic("topic" + i, profile, nodes, random));
     }
-    boolean oneBatchAFetch = chance.happens(0.4);
+    boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
-    long lagMs = 200 + chance.below(400);
-    int pendingBytes = !profile.hasCoordinators() && chance.happens(0.2) ? 500 : 1 << 20;
+    long lagMs = 200 + random.below(400);
+    int pendingBytes = !profile.hasCoordinators() && random.happens(0.2) ? 500 : 1 << 20;
     return new ClusterTopology(
         nodes,
         voters,
-        chance.happens(0.5),
+        random.happens(0.5),
         topics,
-        profile.odd && chance.happens(0.2) ? 2_000 : 0,
-        chance.happens(0.5) ? 1 : 8,
+        profile.odd && random.happens(0.2) ? 2_000 : 0,
+        random.happens(0.5) ? 1 : 8,
         new ReplicaSettings(fetchBytes, 80, 1, lagMs, 150, 20, pendingBytes, RETENTION_CHECK_MS),
         new QuorumSettings(
             120,
@@ -100,41 +100,41 @@ record ClusterTopology(
             80,
             20,
             80,
-            chance.happens(0.4) ? 1 : 1 << 16,
-            chance.happens(0.6) ? 500 + chance.below(4_000) : 4 << 20),
+            random.happens(0.4) ? 1 : 1 << 16,
+            random.happens(0.6) ? 500 + random.below(4_000) : 4 << 20),
         new ControllerSettings(
             Duration.ofMillis(900),
-            chance.happens(0.2) ? 3 : 1_000,
+            random.happens(0.2) ? 3 : 1_000,
             Duration.ofMillis(1_500),
             Map.of()));
   }
 
-  private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom chance) {
+  private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom random) {
     if (profile == Profile.SCRIPTED) {
       return new TopicSpec(name, 3, 3, 2, false, "unlimited");
     }
-    int replicas = chance.happens(0.15) ? 2 : Math.min(nodes, 3 + chance.below(5) / 4);
-    boolean unclean = profile.odd && chance.happens(profile.compacts() ? 0.4 : 0.25);
-    int minInsync = unclean && chance.happens(0.7) ? 1 : 1 + chance.below(Math.min(3, replicas));
-    String retention = profile.odd && chance.happens(0.2) ? "700 ms" : "unlimited";
+    int replicas = random.happens(0.15) ? 2 : Math.min(nodes, 3 + random.below(5) / 4);
+    boolean unclean = profile.odd && random.happens(profile.compacts() ? 0.4 : 0.25);
+    int minInsync = unclean && random.happens(0.7) ? 1 : 1 + random.below(Math.min(3, replicas));
+    String retention = profile.odd && random.happens(0.2) ? "700 ms" : "unlimited";
     return new TopicSpec(
         name,
-        profile.hasCoordinators() ? 2 : 1 + chance.below(2),
+        profile.hasCoordinators() ? 2 : 1 + random.below(2),
         replicas,
         minInsync,
         unclean,
         retention,
-        profile.compacts() ? compaction(chance) : Map.of());
+        profile.compacts() ? compaction(random) : Map.of());
   }
 
   /** Without a maximum lag, most passes are those that a client requests. */
-  private static Map<String, String> compaction(SeededRandom chance) {
+  private static Map<String, String> compaction(SeededRandom random) {
     return Map.of(
         TopicConfig.CLEANUP_POLICY, "compact,delete",
-        TopicConfig.DELETE_RETENTION, chance.oneOf(List.of("0", "0", "200")),
-        TopicConfig.MIN_COMPACTION_LAG, chance.oneOf(List.of("0", "0", "0", "150")),
+        TopicConfig.DELETE_RETENTION, random.oneOf(List.of("0", "0", "200")),
+        TopicConfig.MIN_COMPACTION_LAG, random.oneOf(List.of("0", "0", "0", "150")),
         TopicConfig.MAX_COMPACTION_LAG,
-            chance.oneOf(List.of("800", "2000", "2000", "" + Long.MAX_VALUE)));
+            random.oneOf(List.of("800", "2000", "2000", "" + Long.MAX_VALUE)));
   }
 
   boolean hasRetention() {

@@ -14,20 +14,20 @@ import io.tidemark.protocol.PartitionId;
 record CommittedReader(Clients clients) {
   void read() {
     Simulation sim = clients.sim();
-    SeededRandom chance = clients.chance();
-    PartitionId id = new PartitionId(clients.topicId(TransactionWatch.TOPIC), chance.below(2));
+    SeededRandom random = clients.random();
+    PartitionId id = new PartitionId(clients.topicId(TransactionWatch.TOPIC), random.below(2));
     PartitionState state = sim.invariants.image().partition(id);
     if (state != null) {
-      long end = sim.invariants.partition(id).ghost().end();
-      long offset = chance.happens(0.5) ? chance.below(end) : Math.max(0, end - chance.below(4));
+      long end = sim.invariants.partition(id).oracle().end();
+      long offset = random.happens(0.5) ? random.below(end) : Math.max(0, end - random.below(4));
       FetchRequest fetch =
-          FetchRequest.reader(id, -1, offset, 100, chance.happens(0.3) ? 1 : 1_024);
+          FetchRequest.reader(id, -1, offset, 100, random.happens(0.3) ? 1 : 1_024);
       sim.askReplica(
           0,
-          chance.oneOf(state.replicas()),
+          random.oneOf(state.replicas()),
           fetch.with(IsolationLevel.READ_COMMITTED),
           answer -> {});
     }
-    clients.after(chance.below(100 * MS), "committed reader goes on", this::read);
+    clients.after(random.below(100 * MS), "committed reader goes on", this::read);
   }
 }

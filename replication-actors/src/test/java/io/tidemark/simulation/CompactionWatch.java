@@ -48,14 +48,14 @@ final class CompactionWatch {
 
   /** So small that passes need several rounds and events, and sometimes run out of marks. */
   CleanerSizes sizes() {
-    SeededRandom chance = sim.chance;
+    SeededRandom random = sim.random;
     return sim.profile.compacts()
         ? new CleanerSizes(
-            24 * (4 + chance.below(16)),
-            chance.happens(0.2) ? 2 : 4_096,
-            300 + chance.below(3_000),
-            1 + chance.below(800),
-            1 + chance.below(400))
+            24 * (4 + random.below(16)),
+            random.happens(0.2) ? 2 : 4_096,
+            300 + random.below(3_000),
+            1 + random.below(800),
+            1 + random.below(400))
         : CleanerSizes.DEFAULT;
   }
 
@@ -65,12 +65,12 @@ final class CompactionWatch {
     if (!ids.isEmpty()) {
       sim.askReplica(
           0,
-          sim.chance.oneOf(sim.nodes()).id,
-          new CompactRequest(sim.chance.oneOf(ids), -1),
+          sim.random.oneOf(sim.nodes()).id,
+          new CompactRequest(sim.random.oneOf(ids), -1),
           it -> sim.coverage.count("compact-" + it.error()));
     }
     if (!sim.faults.isHealed()) {
-      sim.clients.after(sim.chance.below(150 * MS), "compact now", this::requestPasses);
+      sim.clients.after(sim.random.below(150 * MS), "compact now", this::requestPasses);
     }
   }
 

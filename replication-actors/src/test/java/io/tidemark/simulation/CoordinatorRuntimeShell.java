@@ -85,7 +85,7 @@ final class CoordinatorRuntimeShell {
       sim.askReplica(
           node.id, send.broker(), request, response -> answered(send.requestId(), response));
       if (request instanceof WriteMarkerRequest marker && marker.legacy()) {
-        // A late copy is rare by chance, and only its number tells it from the next marker.
+        // A late copy is rare at random, and only its number tells it from the next marker.
         sim.network.echo(
             node.id,
             send.broker(),

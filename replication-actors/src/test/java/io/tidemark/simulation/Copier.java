@@ -60,7 +60,7 @@ final class Copier implements SimProducer.Shell {
 
   private final Clients clients;
   private final Simulation sim;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private final String id;
   private final boolean legacy;
   private final GroupMember member;
@@ -85,10 +85,10 @@ final class Copier implements SimProducer.Shell {
   Copier(Clients clients, String id) {
     this.clients = clients;
     this.sim = clients.sim();
-    this.chance = clients.chance();
+    this.random = clients.random();
     this.id = id;
-    this.legacy = chance.happens(0.4);
-    UUID instance = chance.uuid();
+    this.legacy = random.happens(0.4);
+    UUID instance = random.uuid();
     this.member =
         GroupMember.transactional(
             new MemberSettings(
@@ -109,7 +109,7 @@ final class Copier implements SimProducer.Shell {
             SETTINGS);
     this.records =
         new SimProducer(
-            TransactionWatch.TOPIC, Acks.ALL, chance.happens(0.5) ? 1 : 1_024, TIMEOUT, this);
+            TransactionWatch.TOPIC, Acks.ALL, random.happens(0.5) ? 1 : 1_024, TIMEOUT, this);
     sim.compaction.giveKeys(records);
   }
 
@@ -140,11 +140,11 @@ final class Copier implements SimProducer.Shell {
       return;
     }
     step.run();
-    if (!sim.faults.isHealed() && chance.happens(busy ? 0.008 : 0.001)) {
-      switch (chance.below(3)) {
+    if (!sim.faults.isHealed() && random.happens(busy ? 0.008 : 0.001)) {
+      switch (random.below(3)) {
         case 0 -> die();
         case 1 -> replace();
-        default -> stalledUntil = sim.now + chance.below(1_500 * MS);
+        default -> stalledUntil = sim.now + random.below(1_500 * MS);
       }
     }
   }
@@ -158,7 +158,7 @@ final class Copier implements SimProducer.Shell {
   private void replace() {
     if (!replaced && !sim.faults.isHealed()) {
       replaced = true;
-      new Copier(clients, chance.happens(0.8) ? id : id + "'").start();
+      new Copier(clients, random.happens(0.8) ? id : id + "'").start();
     }
   }
 
@@ -234,20 +234,20 @@ final class Copier implements SimProducer.Shell {
     }
     hasWritten = true;
     failed = false;
-    unacknowledged = 1 + chance.below(3);
+    unacknowledged = 1 + random.below(3);
     attempt = sim.transactions.begun(unacknowledged);
-    boolean copies = !next.isEmpty() && chance.happens(0.7);
+    boolean copies = !next.isEmpty() && random.happens(0.7);
     for (int i = 0; i < attempt.records; i++) {
       ByteBuffer value = ByteBuffer.allocate(20).putInt(attempt.number).putInt(i);
       if (copies) {
-        PartitionId input = chance.oneOf(List.copyOf(next.keySet()));
+        PartitionId input = random.oneOf(List.copyOf(next.keySet()));
         long after = next.merge(input, 1L, Long::sum);
         emitted.put(input, new CommittedOffset(input, after, 0));
         value.putInt(input.partition()).putLong(after - 1);
       } else {
         value.putInt(-1).putLong(-1);
       }
-      records.send(i, chance.below(2), sim.now / MS, value.flip(), sim.now);
+      records.send(i, random.below(2), sim.now / MS, value.flip(), sim.now);
     }
   }
 
@@ -255,7 +255,7 @@ final class Copier implements SimProducer.Shell {
     if (--unacknowledged > 0) {
       return;
     }
-    if (failed || chance.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
+    if (failed || random.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
       perform(core.abort(sim.now));
     } else {
       attempt.mayCommit = true;
@@ -321,7 +321,7 @@ final class Copier implements SimProducer.Shell {
           new GroupRequest.Leave(GROUP, member.membership().memberId()),
           left -> {});
       die();
-    } else if (chance.happens(0.3)) {
+    } else if (random.happens(0.3)) {
       begin();
     }
   }

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
 /**
- * One planned misfortune.
+ * One planned fault.
  *
  * @param index its place in the seed's plan
  * @param step when it comes

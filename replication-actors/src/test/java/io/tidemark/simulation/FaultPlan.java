@@ -92,12 +92,12 @@ final class FaultPlan {
   private FaultPlan() {}
 
   /** In the order in which they come. */
-  static List<Fault> of(Profile profile, SeededRandom chance) {
+  static List<Fault> of(Profile profile, SeededRandom random) {
     List<Fault> plan = new ArrayList<>();
-    int faults = profile.faults == 0 ? 0 : 3 + chance.below(profile.faults - 2);
+    int faults = profile.faults == 0 ? 0 : 3 + random.below(profile.faults - 2);
     for (int i = 0; i < faults; i++) {
-      long step = 250 + chance.below(profile.steps - 300);
-      plan.add(new Fault(i, step, kind(profile, chance), chance.next()));
+      long step = 250 + random.below(profile.steps - 300);
+      plan.add(new Fault(i, step, kind(profile, random), random.next()));
     }
     plan.sort(Comparator.comparingLong(Fault::step));
     List<Fault> numbered = new ArrayList<>();
@@ -107,16 +107,16 @@ final class FaultPlan {
     return numbered;
   }
 
-  private static Kind kind(Profile profile, SeededRandom chance) {
+  private static Kind kind(Profile profile, SeededRandom random) {
     if (profile == Profile.LEASES) {
-      return chance.oneOf(SILENCE);
+      return random.oneOf(SILENCE);
     }
-    if (profile.compacts() && chance.happens(0.2)) {
-      return chance.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
+    if (profile.compacts() && random.happens(0.2)) {
+      return random.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
     }
-    if (profile.odd && chance.happens(0.2)) {
-      return chance.oneOf(ODD);
+    if (profile.odd && random.happens(0.2)) {
+      return random.oneOf(ODD);
     }
-    return chance.oneOf(chance.below(10) < profile.disks ? PROCESS : NETWORK);
+    return random.oneOf(random.below(10) < profile.disks ? PROCESS : NETWORK);
   }
 }

@@ -22,7 +22,7 @@ final class Faults {
   private static final int COVERED_FROM = 21;
 
   private final Simulation sim;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private final List<Fault> plan;
   private final Simulation.FaultFilter filter;
   private final VoterFaultInjector voters;
@@ -38,10 +38,10 @@ final class Faults {
   private long misdirectUntil;
   private long damageUntil;
 
-  Faults(Simulation sim, SeededRandom chance, Simulation.FaultFilter filter) {
+  Faults(Simulation sim, SeededRandom random, Simulation.FaultFilter filter) {
     this.sim = sim;
-    this.plan = FaultPlan.of(sim.profile, new SeededRandom(chance.next()));
-    this.chance = chance;
+    this.plan = FaultPlan.of(sim.profile, new SeededRandom(random.next()));
+    this.random = random;
     this.filter = filter;
     this.voters = new VoterFaultInjector(sim);
     this.partitions = new PartitionFaults(sim, this);
@@ -168,7 +168,7 @@ final class Faults {
   void left(Node node) {
     sim.coverage.count("broker-left");
     node.crash();
-    restartAfter(node, 50 * MS + chance.below(800 * MS));
+    restartAfter(node, 50 * MS + random.below(800 * MS));
   }
 
   /** An acks=all write was answered. */
@@ -224,7 +224,7 @@ final class Faults {
 
   /** The replica that a message really reaches. */
   ReplicaShell misdirected(BrokerShell broker, PartitionId partition) {
-    if (misdirectUntil > sim.now && chance.happens(0.4)) {
+    if (misdirectUntil > sim.now && random.happens(0.4)) {
       for (ReplicaShell other : broker.replicas()) {
         if (!other.partition.equals(partition)) {
           sim.coverage.count("message-misdirected");
@@ -237,31 +237,31 @@ final class Faults {
 
   /** The message as it arrives: not always as it was sent. */
   Object damaged(Object message) {
-    if (damageUntil <= sim.now || !chance.happens(0.3)) {
+    if (damageUntil <= sim.now || !random.happens(0.3)) {
       return message;
     }
     if (message instanceof FetchResponse response && response.records().hasRemaining()) {
       sim.coverage.count("message-damaged");
-      return response.withRecords(damaged(response.records(), chance));
+      return response.withRecords(damaged(response.records(), random));
     }
     if (message instanceof ProduceRequest request) {
       sim.coverage.count("message-damaged");
       return new ProduceRequest(
-          request.partition(), request.acks(), damaged(request.batches(), chance));
+          request.partition(), request.acks(), damaged(request.batches(), random));
     }
     return message;
   }
 
   /** A bit flips in what a checksum covers; the rest of a header is guarded by the transport. */
-  static ByteBuffer damaged(ByteBuffer batches, SeededRandom chance) {
+  static ByteBuffer damaged(ByteBuffer batches, SeededRandom random) {
     ByteBuffer copy = ByteBuffer.allocate(batches.remaining()).put(batches.duplicate()).flip();
     int start = 0;
     for (RecordBatch batch : RecordBatches.list(copy)) {
-      if (start > 0 && chance.happens(0.5)) {
+      if (start > 0 && random.happens(0.5)) {
         break;
       }
-      int at = start + COVERED_FROM + chance.below(batch.sizeInBytes() - COVERED_FROM);
-      copy.put(at, (byte) (copy.get(at) ^ 1 << chance.below(8)));
+      int at = start + COVERED_FROM + random.below(batch.sizeInBytes() - COVERED_FROM);
+      copy.put(at, (byte) (copy.get(at) ^ 1 << random.below(8)));
       start += batch.sizeInBytes();
     }
     return copy;
@@ -269,12 +269,12 @@ final class Faults {
 
   /** A process with an empty directory claims that broker's id. */
   void impersonating(int broker) {
-    int to = sim.node(1 + chance.below(sim.shape.nodes())).id;
+    int to = sim.node(1 + random.below(sim.shape.nodes())).id;
     RegisterBroker request =
         BrokerFixtures.registration(
             broker,
-            chance.uuid(),
-            chance.uuid(),
+            random.uuid(),
+            random.uuid(),
             null,
             ClusterTopology.address(broker),
             0,

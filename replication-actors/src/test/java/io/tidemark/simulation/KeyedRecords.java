@@ -28,13 +28,13 @@ final class KeyedRecords {
    */
   static ProducerRecord<ByteBuffer, ByteBuffer> keyed(
       ProducerRecord<ByteBuffer, ByteBuffer> plain) {
-    SeededRandom chance = new SeededRandom(plain.value().hashCode());
-    ByteBuffer key = ByteBuffer.wrap(new byte[] {(byte) chance.below(KEYS)});
-    int kind = chance.below(8);
+    SeededRandom random = new SeededRandom(plain.value().hashCode());
+    ByteBuffer key = ByteBuffer.wrap(new byte[] {(byte) random.below(KEYS)});
+    int kind = random.below(8);
     List<Header> headers =
         switch (kind) {
           case 0, 1 -> List.of(new Header(VALUE, plain.value()));
-          case 2 -> List.of(KeepFrom.header(chance.below(60)));
+          case 2 -> List.of(KeepFrom.header(random.below(60)));
           default -> List.of();
         };
     return new ProducerRecord<>(

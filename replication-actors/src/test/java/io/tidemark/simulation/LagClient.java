@@ -24,7 +24,7 @@ final class LagClient {
   }
 
   void start() {
-    clients.after(1 + clients.chance().below(80 * MS), "latest offset?", this::ask);
+    clients.after(1 + clients.random().below(80 * MS), "latest offset?", this::ask);
   }
 
   private void ask() {
@@ -34,7 +34,7 @@ final class LagClient {
     if (known == null) {
       clients.describe(topic, described -> known = described);
     } else {
-      int partition = clients.chance().below(known.partitions().size());
+      int partition = clients.random().below(known.partitions().size());
       PartitionState state = known.partitions().get(partition);
       if (state.leader() >= 0) {
         PartitionId id = new PartitionId(known.topicId(), partition);

@@ -16,7 +16,7 @@ final class Network {
   private static final double ECHO = 0.5;
 
   private final Simulation sim;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private final long[][] cutUntil;
   private final long[][] lastArrival;
   private double drop;
@@ -33,9 +33,9 @@ final class Network {
   /**
    * @param ends how many may talk: the nodes, and end 0 for all clients
    */
-  Network(Simulation sim, SeededRandom chance, int ends) {
+  Network(Simulation sim, SeededRandom random, int ends) {
     this.sim = sim;
-    this.chance = chance;
+    this.random = random;
     this.cutUntil = new long[ends][ends];
     this.lastArrival = new long[ends][ends];
     this.drop = sim.profile.drop;
@@ -113,12 +113,12 @@ final class Network {
       sim.coverage.count("message-cut");
       return;
     }
-    if (chance.happens(storm ? stormDrop + drop : drop)) {
+    if (random.happens(storm ? stormDrop + drop : drop)) {
       sim.coverage.count("message-dropped");
       return;
     }
     transmit(from, to, what, delivery, storm);
-    if (!once && chance.happens(storm ? stormDuplicate + duplicate : duplicate)) {
+    if (!once && random.happens(storm ? stormDuplicate + duplicate : duplicate)) {
       sim.coverage.count("message-duplicated");
       transmit(from, to, what, delivery, storm);
     }
@@ -126,21 +126,21 @@ final class Network {
 
   /** Delivers a copy of what was sent before, as connections that were mended may do. */
   void echo(int from, int to, Object what, Runnable delivery) {
-    if (chance.happens(drop > 0 ? ECHO : 0) && !isCut(from, to)) {
+    if (random.happens(drop > 0 ? ECHO : 0) && !isCut(from, to)) {
       sim.coverage.count("message-echoed");
-      arrive(sim.now + 5 * MS + chance.below(500 * MS), from, to, what, delivery);
+      arrive(sim.now + 5 * MS + random.below(500 * MS), from, to, what, delivery);
     }
   }
 
   private void transmit(int from, int to, Object what, Runnable delivery, boolean storm) {
-    long delay = 50 * US + chance.below(1_500 * US);
+    long delay = 50 * US + random.below(1_500 * US);
     if (storm) {
-      delay += chance.below(stormDelay);
+      delay += random.below(stormDelay);
     }
-    delay += sim.slowness(from, chance) + sim.slowness(to, chance);
-    if (chance.happens(late)) {
+    delay += sim.slowness(from, random) + sim.slowness(to, random);
+    if (random.happens(late)) {
       sim.coverage.count("message-late");
-      delay += chance.below(chance.happens(0.5) ? 300 * MS : 4_000 * MS);
+      delay += random.below(random.happens(0.5) ? 300 * MS : 4_000 * MS);
     } else if (!storm) {
       delay = Math.max(delay, lastArrival[from][to] - sim.now);
       lastArrival[from][to] = sim.now + delay;

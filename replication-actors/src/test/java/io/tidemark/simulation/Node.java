@@ -44,10 +44,10 @@ final class Node {
   Node(int id, Simulation sim) {
     this.id = id;
     this.sim = sim;
-    this.directory = sim.chance.uuid();
-    this.clockThen = sim.chance.below(1_000_000 * MS);
+    this.directory = sim.random.uuid();
+    this.clockThen = sim.random.below(1_000_000 * MS);
     if (sim.profile == Profile.LEASES) {
-      this.clockRate = 0.98 + sim.chance.below(40) * 0.001;
+      this.clockRate = 0.98 + sim.random.below(40) * 0.001;
     }
     sim.invariants.newDisk(directory, metadata);
   }
@@ -224,8 +224,8 @@ final class Node {
             LogState state = log.complete();
             if (log == metadata || sim.shape.eachCommit()) {
               log.flush();
-            } else if (sim.chance.happens(0.3)) {
-              after(sim.chance.below(200 * MS), Kind.DISK, "flush", log::flush);
+            } else if (sim.random.happens(0.3)) {
+              after(sim.random.below(200 * MS), Kind.DISK, "flush", log::flush);
             }
             done.accept(state);
           }
@@ -234,8 +234,8 @@ final class Node {
   }
 
   private long diskDelay() {
-    long delay = 100 * US + sim.chance.below(1_000 * US);
-    return slowDiskUntil > sim.now ? delay + sim.chance.below(120 * MS) : delay;
+    long delay = 100 * US + sim.random.below(1_000 * US);
+    return slowDiskUntil > sim.now ? delay + sim.random.below(120 * MS) : delay;
   }
 
   /** What is recovered is forced first: it counts again from now on. */
@@ -265,9 +265,9 @@ final class Node {
 
   private void crashed(SimulatedLog log) {
     if (sim.rules.acknowledgesEarly(this, log, null)) {
-      log.losePower(sim.chance);
+      log.losePower(sim.random);
     } else {
-      log.abandon(sim.chance.happens(0.5));
+      log.abandon(sim.random.happens(0.5));
     }
   }
 
@@ -278,13 +278,13 @@ final class Node {
       if (log.isWriting()) {
         sim.coverage.count("torn-tail");
       }
-      boolean lostHere = log.losePower(sim.chance);
+      boolean lostHere = log.losePower(sim.random);
       if (lostHere && !sim.rules.acknowledgesEarly(this, log, null)) {
         lost = true;
         sim.coverage.count("unflushed-tail-lost");
       }
     }
-    metadata.losePower(sim.chance);
+    metadata.losePower(sim.random);
     unclean |= !sim.shape.eachCommit();
   }
 
@@ -303,7 +303,7 @@ final class Node {
     damaged.clear();
     quarantined.clear();
     metadata = new SimulatedLog(PartitionId.METADATA);
-    directory = sim.chance.uuid();
+    directory = sim.random.uuid();
     unclean = true;
     lost = true;
     sim.invariants.newDisk(directory, metadata);
@@ -312,7 +312,7 @@ final class Node {
 
   /** The log failed under a process that lives on: what the disk really holds is found out. */
   void recover(SimulatedLog log) {
-    log.abandon(sim.chance.happens(0.5));
+    log.abandon(sim.random.happens(0.5));
     log.flush();
   }
 

@@ -21,7 +21,7 @@ import java.util.Set;
 final class PartitionWatch {
   private final Simulation sim;
   private final PartitionId id;
-  private final LogOracle ghost = new LogOracle();
+  private final LogOracle oracle = new LogOracle();
   private final Map<Integer, ReplicaShell> leaders = new HashMap<>();
   private PartitionState state;
 
@@ -36,8 +36,8 @@ final class PartitionWatch {
     this.id = id;
   }
 
-  LogOracle ghost() {
-    return ghost;
+  LogOracle oracle() {
+    return oracle;
   }
 
   /** As it is committed; null before it is. */
@@ -67,7 +67,7 @@ final class PartitionWatch {
    * of the new leader.
    */
   void deletes(ReplicaShell leader, long before) {
-    ghost.deletedTo(isJoined(leader) ? before : Math.min(before, leader.log.verified));
+    oracle.deletedTo(isJoined(leader) ? before : Math.min(before, leader.log.verified));
   }
 
   void stepped(ReplicaShell replica) {
@@ -110,7 +110,7 @@ final class PartitionWatch {
   }
 
   private void logChanged(ReplicaShell replica, LogState log) {
-    ghost.inspect(replica.log, replica.node);
+    oracle.inspect(replica.log, replica.node);
     List<LeaderEpochs.Entry> epochs = log.epochs().entries();
     for (int i = 0; i < epochs.size(); i++) {
       LeaderEpochs.Entry entry = epochs.get(i);
@@ -140,7 +140,7 @@ final class PartitionWatch {
     }
     if (undecided && epoch >= history) {
       undecided = false;
-      long common = ghost.restart(replica.log);
+      long common = oracle.restart(replica.log);
       for (Node node : sim.nodes()) {
         SimulatedLog log = node.log(id);
         if (log != null) {
@@ -162,11 +162,11 @@ final class PartitionWatch {
 
   private void nothingIsLost(ReplicaShell replica, long highWatermark, boolean leads) {
     if (isJoined(replica)) {
-      if (leads && highWatermark > ghost.end()) {
-        ghost.commit(replica.log, highWatermark);
+      if (leads && highWatermark > oracle.end()) {
+        oracle.commit(replica.log, highWatermark);
         membersHoldAll("1");
       } else {
-        ghost.verify(replica.log, highWatermark, "4", replica.node);
+        oracle.verify(replica.log, highWatermark, "4", replica.node);
       }
     }
     if (state == null) {
@@ -193,20 +193,20 @@ final class PartitionWatch {
     }
     SimulatedLog log = node.log(id);
     long end = log == null ? 0 : log.state().endOffset();
-    if (end < ghost.end()) {
+    if (end < oracle.end()) {
       throw new Violation(
           invariant,
           "%s ends at %d, but all up to %d is committed, and it is counted on: %s"
-              .formatted(node, end, ghost.end(), state));
+              .formatted(node, end, oracle.end(), state));
     }
     if (log != null) {
-      if (log.state().startOffset() > ghost.deletedTo()) {
+      if (log.state().startOffset() > oracle.deletedTo()) {
         throw new Violation(
             invariant,
             "%s has a log that starts at %d, but only what is before %d was deleted, and it is counted on: %s"
-                .formatted(node, log.state().startOffset(), ghost.deletedTo(), state));
+                .formatted(node, log.state().startOffset(), oracle.deletedTo(), state));
       }
-      ghost.verify(log, ghost.end(), invariant, node);
+      oracle.verify(log, oracle.end(), invariant, node);
     }
   }
 
@@ -322,7 +322,7 @@ final class PartitionWatch {
     for (int member : state.isr()) {
       SimulatedLog log = sim.node(member).log(id);
       log.verified = 0;
-      ghost.verify(log, ghost.end(), "3", sim.node(member));
+      oracle.verify(log, oracle.end(), "3", sim.node(member));
     }
   }
 }

@@ -54,8 +54,8 @@ final class ProducerClient implements SimProducer.Shell {
     this.number = number;
     this.topic = topic;
     this.acks = acks;
-    Duration timeout = Duration.ofMillis(clients.chance().oneOf(List.of(600, 1_000, 2_000)));
-    int batchBytes = clients.chance().oneOf(List.of(1, 1_024, 1_024));
+    Duration timeout = Duration.ofMillis(clients.random().oneOf(List.of(600, 1_000, 2_000)));
+    int batchBytes = clients.random().oneOf(List.of(1, 1_024, 1_024));
     this.core = new SimProducer(topic.name(), acks, batchBytes, timeout, this);
     sim.compaction.giveKeys(core);
   }
@@ -68,12 +68,12 @@ final class ProducerClient implements SimProducer.Shell {
     if (sim.faults.isHealed()) {
       return;
     }
-    int records = 1 + clients.chance().below(3);
+    int records = 1 + clients.random().below(3);
     for (int i = 0; i < records; i++) {
-      write(clients.chance().below(topic.partitions()));
+      write(clients.random().below(topic.partitions()));
     }
-    long pause = clients.chance().happens(0.3) ? 2 * MS : 60 * MS;
-    clients.after(1 + clients.chance().below(pause), "producer " + number + " sends", this::send);
+    long pause = clients.random().happens(0.3) ? 2 * MS : 60 * MS;
+    clients.after(1 + clients.random().below(pause), "producer " + number + " sends", this::send);
   }
 
   /** One more record to each partition, which must not fail. */

@@ -56,7 +56,7 @@ final class QuorumShell {
   void start() {
     LogState found = sim.rules.metadata(sim.rules.recovered(node.metadata().state()));
     node.after(
-        1 + sim.chance.below(3 * MS),
+        1 + sim.random.below(3 * MS),
         Kind.LOCAL,
         "recovered",
         () -> give(new QuorumInput.LogRecovered(found)));
@@ -87,7 +87,7 @@ final class QuorumShell {
       return;
     }
     long now = node.clock();
-    List<QuorumEffect> effects = core.on(input, now, sim.chance.next());
+    List<QuorumEffect> effects = core.on(input, now, sim.random.next());
     for (QuorumEffect effect : effects) {
       sim.covering.quorum(effect);
       sim.invariants.quorumEffect(this, effect);
@@ -234,7 +234,7 @@ final class QuorumShell {
     if (!sim.faults.voters().snapshotFails()) {
       QuorumInput made =
           new QuorumInput.SnapshotMade(image.nextOffset(), sim.metadata.snapshotOf(image));
-      node.after(1 + sim.chance.below(20 * MS), Kind.LOCAL, "a snapshot", () -> give(made));
+      node.after(1 + sim.random.below(20 * MS), Kind.LOCAL, "a snapshot", () -> give(made));
     }
   }
 

@@ -19,7 +19,7 @@ import java.util.UUID;
 final class QuorumWatch {
   private final Invariants invariants;
   private final Simulation sim;
-  private final LogOracle ghost = new LogOracle();
+  private final LogOracle oracle = new LogOracle();
   private final Map<UUID, SimulatedLog> disks = new HashMap<>();
   private final Map<Integer, UUID> leaders = new HashMap<>();
   private final List<MetadataImage> images = new ArrayList<>();
@@ -37,7 +37,7 @@ final class QuorumWatch {
 
   /** The end of all that is committed. */
   long end() {
-    return ghost.end();
+    return oracle.end();
   }
 
   void effect(QuorumShell member, QuorumEffect effect) {
@@ -51,12 +51,12 @@ final class QuorumWatch {
       committed(member, moved.highWatermark());
     } else if (effect instanceof QuorumEffect.BecameLeader led) {
       SimulatedLog log = member.node.metadata();
-      long before = ghost.endBefore(led.epoch());
+      long before = oracle.endBefore(led.epoch());
       if (log.state().endOffset() < before) {
         throw violation(
             member, "leads epoch %d without all that older ones committed".formatted(led.epoch()));
       }
-      ghost.verify(log, before, "13", member.node);
+      oracle.verify(log, before, "13", member.node);
     } else if (effect instanceof QuorumEffect.Replicate replicate
         && replicate.effect() instanceof ReplicaEffect.Persist persist) {
       if (persist.event() instanceof VotersRecorded recorded) {
@@ -77,7 +77,7 @@ final class QuorumWatch {
       sim.trace.mix(epoch << 8 | member.node.id);
     }
     member.seenEpoch = epoch;
-    ghost.inspect(member.node.metadata(), member.node);
+    oracle.inspect(member.node.metadata(), member.node);
     if (member.core().leaderId() == member.node.id) {
       UUID before = leaders.putIfAbsent(epoch, member.member.directoryId());
       if (before != null && !before.equals(member.member.directoryId())) {
@@ -110,8 +110,8 @@ final class QuorumWatch {
 
   private void isCommitted(QuorumShell member, LogSnapshot snapshot) {
     long end = snapshot.endOffset();
-    if (end < member.seenHighWatermark || end > ghost.end()) {
-      throw violation(member, "loads a %s, committed is %d".formatted(snapshot, ghost.end()));
+    if (end < member.seenHighWatermark || end > oracle.end()) {
+      throw violation(member, "loads a %s, committed is %d".formatted(snapshot, oracle.end()));
     }
     if (!sim.metadata.isSnapshotOf(imageAt(member, end), snapshot)) {
       throw violation(member, "loads other metadata than was committed: " + snapshot);
@@ -124,19 +124,19 @@ final class QuorumWatch {
       throw violation(member, "its high watermark went back to " + highWatermark);
     }
     member.seenHighWatermark = highWatermark;
-    int known = ghost.committed().size();
-    if (highWatermark > ghost.end()) {
-      ghost.commit(member.node.metadata(), highWatermark);
+    int known = oracle.committed().size();
+    if (highWatermark > oracle.end()) {
+      oracle.commit(member.node.metadata(), highWatermark);
     }
-    for (int i = known; i < ghost.committed().size(); i++) {
-      SimulatedBatch batch = ghost.committed().get(i);
+    for (int i = known; i < oracle.committed().size(); i++) {
+      SimulatedBatch batch = oracle.committed().get(i);
       isFlushedByMajority(member, batch);
       MetadataImage before = images.isEmpty() ? MetadataImage.EMPTY : images.get(i - 1);
       MetadataImage after = sim.metadata.apply(before, batch.batch());
       images.add(after);
       invariants.committed(after);
     }
-    ghost.verify(member.node.metadata(), highWatermark, "13", member.node);
+    oracle.verify(member.node.metadata(), highWatermark, "13", member.node);
   }
 
   private void isFlushedByMajority(QuorumShell member, SimulatedBatch batch) {
@@ -151,10 +151,10 @@ final class QuorumWatch {
   /** The fold of what is committed below: the same for everyone, so it is made once. */
   MetadataImage imageAt(QuorumShell member, long highWatermark) {
     int low = 0;
-    int high = ghost.committed().size();
+    int high = oracle.committed().size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (ghost.committed().get(middle).end() <= highWatermark) {
+      if (oracle.committed().get(middle).end() <= highWatermark) {
         low = middle + 1;
       } else {
         high = middle;

@@ -40,7 +40,7 @@ final class ReaderClient implements SimReader.Shell {
     this.sim = clients.sim();
     this.topic = topic;
     this.partition = partition;
-    this.rack = clients.chance().happens(0.5) ? "rack" + clients.chance().below(2) : "";
+    this.rack = clients.random().happens(0.5) ? "rack" + clients.random().below(2) : "";
     this.onlyBroker = onlyBroker;
     this.core = newCore();
   }
@@ -56,7 +56,7 @@ final class ReaderClient implements SimReader.Shell {
   }
 
   private void read() {
-    core.read(offset, lastEpoch, clients.chance().happens(0.3) ? 1 : 4_096, sim.now);
+    core.read(offset, lastEpoch, clients.random().happens(0.3) ? 1 : 4_096, sim.now);
   }
 
   private void tick() {
@@ -133,15 +133,15 @@ final class ReaderClient implements SimReader.Shell {
         lastEpoch = batch.leaderEpoch();
       }
     }
-    clients.after(1 + clients.chance().below(20 * MS), "reader goes on", this::next);
+    clients.after(1 + clients.random().below(20 * MS), "reader goes on", this::next);
   }
 
   private void next() {
-    if (clients.chance().happens(0.1)) {
+    if (clients.random().happens(0.1)) {
       seeksStart = false;
       core.find(ListOffsetsRequest.Position.LATEST, sim.now);
     } else {
-      if (clients.chance().happens(0.3)) {
+      if (clients.random().happens(0.3)) {
         core = newCore();
       }
       read();
@@ -165,7 +165,8 @@ final class ReaderClient implements SimReader.Shell {
     if (sim.invariants.partition(id).wasUnclean()) {
       offset = 0;
       lastEpoch = -1;
-    } else if (onlyBroker < 0 && !sim.invariants.partition(id).ghost().isDeleted(requestedOffset)) {
+    } else if (onlyBroker < 0
+        && !sim.invariants.partition(id).oracle().isDeleted(requestedOffset)) {
       throw new Violation(
           "8",
           "a reader at %d of %s gets the response that it is out of range"
@@ -191,7 +192,7 @@ final class ReaderClient implements SimReader.Shell {
     }
     offset = divergesAt;
     lastEpoch = epoch;
-    clients.after(1 + clients.chance().below(20 * MS), "reader goes on", this::read);
+    clients.after(1 + clients.random().below(20 * MS), "reader goes on", this::read);
   }
 
   @Override

@@ -29,7 +29,7 @@ final class RepairShell {
 
   void mend(BrokerEffect.MendLog mend) {
     node.after(
-        sim.chance.below(3 * MS),
+        sim.random.below(3 * MS),
         Kind.DISK,
         "a step of a repair",
         () -> broker.give(new BrokerInput.Mended(mend.partition(), step(mend))));
@@ -71,8 +71,8 @@ final class RepairShell {
     MissingRange range = supply.range();
     SimulatedBatch copy = node.intactCopy(supply.partition(), range.from(), range.epoch());
     ByteBuffer batches = copy == null ? ByteBuffer.allocate(0) : copy.bytes();
-    if (copy != null && !sim.faults.isHealed() && sim.chance.happens(0.1)) {
-      batches = Faults.damaged(batches, sim.chance);
+    if (copy != null && !sim.faults.isHealed() && sim.random.happens(0.1)) {
+      batches = Faults.damaged(batches, sim.random);
     }
     send(
         supply.to().id(),

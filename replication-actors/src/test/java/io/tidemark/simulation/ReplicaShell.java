@@ -62,7 +62,7 @@ final class ReplicaShell {
   }
 
   void start() {
-    node.after(sim.chance.below(3 * MS), Kind.LOCAL, "recovered", this::recovered);
+    node.after(sim.random.below(3 * MS), Kind.LOCAL, "recovered", this::recovered);
     checkRetention();
   }
 

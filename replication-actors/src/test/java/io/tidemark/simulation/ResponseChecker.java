@@ -34,7 +34,7 @@ final class ResponseChecker {
     RecordBatch batch = RecordBatch.at(request.batches(), request.batches().position());
     boolean all = request.acks() == Acks.ALL;
     SimulatedBatch found =
-        all ? watch.ghost().at(response.baseOffset()) : by.log.at(response.baseOffset());
+        all ? watch.oracle().at(response.baseOffset()) : by.log.at(response.baseOffset());
     boolean holds =
         found != null && found.base() == response.baseOffset() && found.crc() == batch.crc();
     if (!holds) {
@@ -58,7 +58,7 @@ final class ResponseChecker {
   Latest asksLatest(ReplicaShell asked) {
     PartitionWatch watch = sim.invariants.partition(asked.partition);
     return new Latest(
-        asked, asked.core().leaderEpoch(), watch.isJoined(asked), watch.ghost().end());
+        asked, asked.core().leaderEpoch(), watch.isJoined(asked), watch.oracle().end());
   }
 
   /** Who starts at the latest offset gets nothing that was committed before it asked. */
@@ -94,7 +94,7 @@ final class ResponseChecker {
         && current
         && watch.isJoined(by)
         && request.fetchOffset() >= by.log.state().startOffset()
-        && request.fetchOffset() <= watch.ghost().end()) {
+        && request.fetchOffset() <= watch.oracle().end()) {
       throw new Violation(
           "8",
           "%s leads and does not know offset %d, which is committed"
@@ -111,7 +111,7 @@ final class ResponseChecker {
    */
   void consumed(PartitionId id, RecordBatch batch, long expected, int lastEpoch) {
     PartitionWatch watch = sim.invariants.partition(id);
-    SimulatedBatch before = lastEpoch < 0 ? null : watch.ghost().at(expected - 1);
+    SimulatedBatch before = lastEpoch < 0 ? null : watch.oracle().at(expected - 1);
     // The reader's epoch may be newer: it has learned of one that wrote nothing.
     if (before != null && before.epoch() > lastEpoch) {
       throw new Violation(
@@ -119,11 +119,11 @@ final class ResponseChecker {
           "a reader goes on at offset %d behind a record of epoch %d, where %s is committed"
               .formatted(expected, lastEpoch, before));
     }
-    SimulatedBatch known = watch.ghost().at(batch.baseOffset());
+    SimulatedBatch known = watch.oracle().at(batch.baseOffset());
     boolean same =
         known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
     if (!same && sim.profile.compacts()) {
-      CompactionWatch.hasWrittenRecords(batch, expected, watch.ghost()::at, "a reader");
+      CompactionWatch.hasWrittenRecords(batch, expected, watch.oracle()::at, "a reader");
       same = true;
     }
     if (!same || batch.baseOffset() > expected) {
@@ -140,7 +140,7 @@ final class ResponseChecker {
 
   void outOfOrder(PartitionId id, int producer, long before, long offset) {
     PartitionWatch watch = sim.invariants.partition(id);
-    if (!watch.wasUnclean() && !watch.ghost().isAnyDeleted()) {
+    if (!watch.wasUnclean() && !watch.oracle().isAnyDeleted()) {
       throw new Violation(
           "14", "producer %d received offset %d after %d".formatted(producer, offset, before));
     }
@@ -154,16 +154,16 @@ final class ResponseChecker {
     }
     Long value =
         values
-            .computeIfAbsent(receipt.partition(), id -> valuesOf(watch.ghost()))
+            .computeIfAbsent(receipt.partition(), id -> valuesOf(watch.oracle()))
             .get(receipt.offset());
     if (value == null || value != receipt.value()) {
       throw new Violation("3", "%s was acknowledged, but there is %s".formatted(receipt, value));
     }
   }
 
-  private static Map<Long, Long> valuesOf(LogOracle ghost) {
+  private static Map<Long, Long> valuesOf(LogOracle oracle) {
     Map<Long, Long> values = new HashMap<>();
-    for (SimulatedBatch batch : ghost.committed()) {
+    for (SimulatedBatch batch : oracle.committed()) {
       for (Record record : batch.batch().records()) {
         ByteBuffer value = KeyedRecords.valueOf(record);
         if (value.remaining() == Long.BYTES) {

@@ -32,24 +32,24 @@ final class RogueClient {
 
   private final Simulation sim;
   private final Clients clients;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private long producer = FIRST_PRODUCER;
 
   RogueClient(Clients clients) {
     this.clients = clients;
     this.sim = clients.sim();
-    this.chance = clients.chance();
+    this.random = clients.random();
   }
 
   void start() {
-    clients.after(chance.below(150 * MS), "rogue", this::act);
+    clients.after(random.below(150 * MS), "rogue", this::act);
   }
 
   private void act() {
     if (sim.faults.isHealed()) {
       return;
     }
-    if (chance.happens(0.4)) {
+    if (random.happens(0.4)) {
       askController();
     } else {
       askReplica();
@@ -58,13 +58,13 @@ final class RogueClient {
   }
 
   private void askController() {
-    UUID id = chance.uuid();
+    UUID id = random.uuid();
     String known = sim.shape.topics().get(0).name();
     Map<Integer, Broker> brokers = sim.invariants.image().brokers();
     boolean exists = sim.invariants.image().topicsByName().containsKey(known);
-    int broker = 1 + chance.below(sim.shape.nodes());
+    int broker = 1 + random.below(sim.shape.nodes());
     ControllerRequest request =
-        switch (chance.below(8)) {
+        switch (random.below(8)) {
           case 0 -> new CreateTopic(id, "no name?", 1, 1, Map.of());
           case 1 -> new CreateTopic(id, "strange", 1, 1, Map.of("colour", "blue"));
           case 2 -> new CreateTopic(id, "wide", 1, UNKNOWN_BROKER, Map.of());
@@ -82,10 +82,10 @@ final class RogueClient {
                   1 << 20,
                   false,
                   List.of());
-          case 6 -> new Heartbeat(broker, chance.below(3), 0, false);
+          case 6 -> new Heartbeat(broker, random.below(3), 0, false);
           default -> alteration(brokers);
         };
-    if (request instanceof RegisterBroker && chance.happens(0.5)) {
+    if (request instanceof RegisterBroker && random.happens(0.5)) {
       impersonate(broker, brokers);
     }
     toController(request);
@@ -102,15 +102,15 @@ final class RogueClient {
   private ControllerRequest alteration(Map<Integer, Broker> brokers) {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
-      return new AlterPartition(new PartitionId(chance.uuid(), 0), 1, 1, 1, 1, List.of(), false);
+      return new AlterPartition(new PartitionId(random.uuid(), 0), 1, 1, 1, 1, List.of(), false);
     }
-    PartitionId id = chance.oneOf(ids);
+    PartitionId id = random.oneOf(ids);
     PartitionState state = sim.invariants.image().partition(id);
     if (state == null || state.leader() < 0) {
-      return new AlterPartition(new PartitionId(chance.uuid(), 0), 1, 1, 1, 1, List.of(), false);
+      return new AlterPartition(new PartitionId(random.uuid(), 0), 1, 1, 1, 1, List.of(), false);
     }
     long epoch = brokers.get(state.leader()).epoch();
-    int ahead = chance.happens(0.5) ? 1_000 : 0;
+    int ahead = random.happens(0.5) ? 1_000 : 0;
     return new AlterPartition(
         id,
         state.leader(),
@@ -122,7 +122,7 @@ final class RogueClient {
   }
 
   private void toController(ControllerRequest request) {
-    Node node = chance.oneOf(sim.nodes());
+    Node node = random.oneOf(sim.nodes());
     sim.network.send(
         0,
         node.id,
@@ -135,15 +135,15 @@ final class RogueClient {
   }
 
   private void askReplica() {
-    Node node = chance.oneOf(sim.nodes());
+    Node node = random.oneOf(sim.nodes());
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (ids.isEmpty()) {
       return;
     }
-    PartitionId id = chance.oneOf(ids);
-    int epoch = chance.below(8) - 1;
-    PartitionId unknown = new PartitionId(chance.uuid(), id.partition());
-    switch (chance.below(11)) {
+    PartitionId id = random.oneOf(ids);
+    int epoch = random.below(8) - 1;
+    PartitionId unknown = new PartitionId(random.uuid(), id.partition());
+    switch (random.below(11)) {
       case 0 -> produce(node, id, batch(-1, 0, 0, 3_000));
       case 1 -> produce(node, id, twice(batch(-1, 0, 0, 8)));
       case 2 -> produce(node, id, damaged(batch(-1, 0, 0, 8)));
@@ -160,11 +160,11 @@ final class RogueClient {
               new ListOffsetsRequest(
                   id,
                   epoch,
-                  chance.oneOf(List.of(ListOffsetsRequest.Position.values())),
-                  chance.below(6_000)));
-      case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, chance.below(6)));
-      case 6 -> fetch(node, id, FetchRequest.reader(id, epoch, chance.below(400), 0, 1));
-      case 7 -> ask(node, id, new DeleteRecordsRequest(id, epoch, chance.below(200) - 1));
+                  random.oneOf(List.of(ListOffsetsRequest.Position.values())),
+                  random.below(6_000)));
+      case 5 -> ask(node, id, new OffsetsForLeaderEpochRequest(id, epoch, random.below(6)));
+      case 6 -> fetch(node, id, FetchRequest.reader(id, epoch, random.below(400), 0, 1));
+      case 7 -> ask(node, id, new DeleteRecordsRequest(id, epoch, random.below(200) - 1));
       case 8 -> clients.deleteRecords(id);
       case 9 -> fetch(node, id, stranger(id, Math.max(0, epoch)));
       default -> fetch(node, id, FetchRequest.reader(unknown, epoch, 0, 0, 1));
@@ -199,7 +199,7 @@ final class RogueClient {
   private ByteBuffer batch(long producerId, int epoch, int sequence, int bytes) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
     ByteBuffer value = ByteBuffer.allocate(bytes + 1);
-    value.putLong(0, chance.next() & Long.MAX_VALUE);
+    value.putLong(0, random.next() & Long.MAX_VALUE);
     builder.append(sim.now / MS, null, value, List.of());
     if (producerId >= 0) {
       builder.producer(producerId, (short) epoch, sequence);
@@ -215,6 +215,6 @@ final class RogueClient {
   }
 
   private ByteBuffer damaged(ByteBuffer batch) {
-    return Faults.damaged(batch, chance);
+    return Faults.damaged(batch, random);
   }
 }

@@ -32,7 +32,7 @@ final class SessionShell {
   }
 
   void start() {
-    node.after(sim.chance.below(TICK), Kind.TIMER, "lease tick", this::tick);
+    node.after(sim.random.below(TICK), Kind.TIMER, "lease tick", this::tick);
   }
 
   private void tick() {

@@ -160,8 +160,8 @@ final class SimulatedLog {
    *
    * @return whether something is gone that was acknowledged to the writer
    */
-  boolean losePower(SeededRandom chance) {
-    int keep = flushed + chance.below(events.size() - flushed + 1);
+  boolean losePower(SeededRandom random) {
+    int keep = flushed + random.below(events.size() - flushed + 1);
     boolean lost = keep < written;
     if (keep > written) {
       complete();

@@ -27,7 +27,7 @@ final class Simulation {
   final Profile profile;
   final Rules rules;
   final ClusterTopology shape;
-  final SeededRandom chance;
+  final SeededRandom random;
   final Scheduler scheduler = new Scheduler();
   final Trace trace;
   final Coverage coverage;
@@ -69,7 +69,7 @@ final class Simulation {
     this.coverage = coverage;
     this.rules = setup.mutant().rules();
     this.shape = ClusterTopology.of(profile, new SeededRandom(seeds.next()));
-    this.chance = new SeededRandom(seeds.next());
+    this.random = new SeededRandom(seeds.next());
     this.trace = new Trace(setup.live());
     this.covering = new CoverageRecorder(this);
     this.network = new Network(this, new SeededRandom(seeds.next()), shape.nodes() + 1);

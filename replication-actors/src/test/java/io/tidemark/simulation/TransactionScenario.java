@@ -152,7 +152,7 @@ final class TransactionScenario {
 
   TransactionalProducer init(TransactionalProducer producer) {
     return next(
-        producer, ask(new InitProducer(producer, TIMEOUT_MS, sim.chance.uuid(), "the test")));
+        producer, ask(new InitProducer(producer, TIMEOUT_MS, sim.random.uuid(), "the test")));
   }
 
   TransactionalProducer commit(TransactionalProducer producer) {

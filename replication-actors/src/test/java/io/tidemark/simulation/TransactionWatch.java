@@ -114,7 +114,7 @@ final class TransactionWatch {
     }
     if (request instanceof WriteMarkerRequest && response instanceof ProduceResponse written) {
       check(
-          written.baseOffset() < sim.invariants.partition(id).ghost().end(),
+          written.baseOffset() < sim.invariants.partition(id).oracle().end(),
           "19",
           "%s confirms a marker that is not committed",
           by.node);
@@ -143,7 +143,7 @@ final class TransactionWatch {
   /** A cleaned batch no longer says to which transactions its records belonged. */
   private void showsOnlyCommitted(ReplicaShell by, RecordBatch cleaned, boolean shown) {
     for (Record record : cleaned.records()) {
-      SimulatedBatch written = sim.invariants.partition(by.partition).ghost().at(record.offset());
+      SimulatedBatch written = sim.invariants.partition(by.partition).oracle().at(record.offset());
       check(
           shown && written != null && isVisible(by.partition, written.batch()),
           "17",
@@ -157,7 +157,7 @@ final class TransactionWatch {
     if (!batch.isTransactional() || batch.isControl()) {
       return !batch.isControl();
     }
-    for (SimulatedBatch later : sim.invariants.partition(id).ghost().committed()) {
+    for (SimulatedBatch later : sim.invariants.partition(id).oracle().committed()) {
       if (later.base() > batch.baseOffset()
           && later.producerId() == batch.producerId()
           && later.firstSequence() < 0) {
@@ -243,7 +243,7 @@ final class TransactionWatch {
   }
 
   private void collect(PartitionId id, Map<Integer, List<Long>> copied) {
-    LogOracle ghost = sim.invariants.partition(id).ghost();
+    LogOracle oracle = sim.invariants.partition(id).oracle();
     for (int broker : sim.invariants.image().partition(id).replicas()) {
       check(
           sim.node(broker).log(id).state().transactions().open().isEmpty(),
@@ -252,7 +252,7 @@ final class TransactionWatch {
           id,
           broker);
     }
-    for (SimulatedBatch stored : ghost.committed()) {
+    for (SimulatedBatch stored : oracle.committed()) {
       for (Record record :
           isVisible(id, stored.batch()) ? stored.batch().records() : List.<Record>of()) {
         ByteBuffer value = KeyedRecords.valueOf(record).duplicate();
@@ -261,7 +261,7 @@ final class TransactionWatch {
         } else {
           // A leader that never had the deleted records cannot recognise their retry.
           check(
-              ghost.isAnyDeleted(),
+              oracle.isAnyDeleted(),
               "17",
               "the record at %d of %s is there twice",
               record.offset(),

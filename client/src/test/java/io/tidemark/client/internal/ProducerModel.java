@@ -34,7 +34,7 @@ import java.util.UUID;
 
 /**
  * A producer's core between an application that sends, and a cluster that answers, loses, changes
- * leaders and takes its time: all by chance, from one seed. Checks each effect as it comes.
+ * leaders and takes its time: all at random, from one seed. Checks each effect as it comes.
  */
 public final class ProducerModel {
   private static final int BROKERS = 3;

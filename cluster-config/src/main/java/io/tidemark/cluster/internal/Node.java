@@ -57,7 +57,7 @@ public final class Node implements Extension {
   private final Storage storage;
   private final UUID incarnation;
   private final String address;
-  private final ClusterView view;
+  private final KnownMetadata view;
   private final RequestGate gate;
   private final NodeReplicas replicas;
   private final Liveness liveness;
@@ -99,7 +99,7 @@ public final class Node implements Extension {
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
     this.address = BrokerAllocation.hostPort(unique.address());
-    this.view = new ClusterView(settings.brokerId(), incarnation);
+    this.view = new KnownMetadata(settings.brokerId(), incarnation);
     this.gate = new RequestGate(new AclAuthorizer(security, view::image), view::topicOf);
     this.replicas = new NodeReplicas(system, settings, storage, view, gate);
     Proxies.forArtery(system);

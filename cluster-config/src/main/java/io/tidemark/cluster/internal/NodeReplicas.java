@@ -28,7 +28,7 @@ final class NodeReplicas {
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
   private final Storage storage;
-  private final ClusterView view;
+  private final KnownMetadata view;
   private final RequestGate gate;
   private final TailCache.Budget cache;
   private final LocalReplicas running = new LocalReplicas();
@@ -40,7 +40,7 @@ final class NodeReplicas {
       ActorSystem<?> system,
       TidemarkSettings settings,
       Storage storage,
-      ClusterView view,
+      KnownMetadata view,
       RequestGate gate) {
     this.system = system;
     this.settings = settings;

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ValidList;
 import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigException;
@@ -68,17 +67,33 @@ final class TopicSettings {
     define("file.delete.delay.ms", ConfigDef.Type.LONG, 60_000L, atLeast(0));
     define("flush.messages", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
     define("flush.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
-    define("follower.replication.throttled.replicas", ConfigDef.Type.LIST, "", TopicSettings::checkReplicas);
+    define(
+        "follower.replication.throttled.replicas",
+        ConfigDef.Type.LIST,
+        "",
+        TopicSettings::checkReplicas);
     define("index.interval.bytes", ConfigDef.Type.INT, 4_096, atLeast(0));
-    define("leader.replication.throttled.replicas", ConfigDef.Type.LIST, "", TopicSettings::checkReplicas);
+    define(
+        "leader.replication.throttled.replicas",
+        ConfigDef.Type.LIST,
+        "",
+        TopicSettings::checkReplicas);
     define("local.retention.bytes", ConfigDef.Type.LONG, -2L, atLeast(-2));
     define("local.retention.ms", ConfigDef.Type.LONG, -2L, atLeast(-2));
     define("max.compaction.lag.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(1));
-    define("max.decompressed.message.bytes", ConfigDef.Type.INT, 2_147_483_639, between(1, 2_147_483_639));
+    define(
+        "max.decompressed.message.bytes",
+        ConfigDef.Type.INT,
+        2_147_483_639,
+        between(1, 2_147_483_639));
     define("max.message.bytes", ConfigDef.Type.INT, 1_048_588, atLeast(0));
     define("message.timestamp.after.max.ms", ConfigDef.Type.LONG, 3_600_000L, atLeast(0));
     define("message.timestamp.before.max.ms", ConfigDef.Type.LONG, Long.MAX_VALUE, atLeast(0));
-    define("message.timestamp.type", ConfigDef.Type.STRING, "CreateTime", in("CreateTime", "LogAppendTime"));
+    define(
+        "message.timestamp.type",
+        ConfigDef.Type.STRING,
+        "CreateTime",
+        in("CreateTime", "LogAppendTime"));
     define("min.cleanable.dirty.ratio", ConfigDef.Type.DOUBLE, 0.5, between(0, 1));
     define("min.compaction.lag.ms", ConfigDef.Type.LONG, 0L, atLeast(0));
     define("min.insync.replicas", ConfigDef.Type.INT, 1, atLeast(1));
@@ -191,7 +206,11 @@ final class TopicSettings {
     if (!ignored.isEmpty()) {
       // As a default, so that tools do not copy it or try to remove it.
       all.add(
-          entry(WITHOUT_EFFECT, String.join(",", ignored), ConfigDef.Type.LIST, ConfigSource.DEFAULT_CONFIG)
+          entry(
+                  WITHOUT_EFFECT,
+                  String.join(",", ignored),
+                  ConfigDef.Type.LIST,
+                  ConfigSource.DEFAULT_CONFIG)
               .setReadOnly(true));
     }
     return all;

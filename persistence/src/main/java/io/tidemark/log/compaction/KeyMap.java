@@ -18,7 +18,9 @@ final class KeyMap {
    * @param records the map is no larger than this number of keys needs
    */
   KeyMap(int maxBytes, long records, UUID salt) {
-    this.capacity = (int) Math.max(2, Math.min(maxBytes / (LONGS * Long.BYTES), 2 * Math.min(records, maxBytes)));
+    this.capacity =
+        (int)
+            Math.max(2, Math.min(maxBytes / (LONGS * Long.BYTES), 2 * Math.min(records, maxBytes)));
     this.slots = new long[LONGS * capacity];
     this.hash = new KeyHash(salt);
   }

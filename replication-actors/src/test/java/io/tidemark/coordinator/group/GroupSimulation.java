@@ -161,7 +161,7 @@ public final class GroupSimulation {
       count("loaded");
       perform(core.read(records, next, now));
       if (core.epoch() == epoch) {
-        ghost.compare(this);
+        oracle.compare(this);
       }
     }
 
@@ -183,7 +183,7 @@ public final class GroupSimulation {
 
   final SplittableRandom random;
   final Mutant mutant;
-  final GroupOracle ghost = new GroupOracle(this);
+  final GroupOracle oracle = new GroupOracle(this);
   final GroupLog log = new GroupLog(this);
   final SimulatedTopic topic = new SimulatedTopic();
   final Map<String, Long> coverage;
@@ -204,7 +204,7 @@ public final class GroupSimulation {
 
   // A simulation of Kafka's members replaces these.
   long retentionMs = RETENTION_MS;
-  Consumer<GroupRecord> committed = ghost::committed;
+  Consumer<GroupRecord> committed = oracle::committed;
   UnaryOperator<GroupRecord> loaded = UnaryOperator.identity();
   Function<Request<?>, Response> transactionCoordinator;
 
@@ -285,8 +285,8 @@ public final class GroupSimulation {
     }
     heal();
     long end = now + 60_000 * MS;
-    while (!ghost.isAtRest()) {
-      check(now < end, "not at rest after healing: %s", ghost.missing());
+    while (!oracle.isAtRest()) {
+      check(now < end, "not at rest after healing: %s", oracle.missing());
       step();
     }
   }
@@ -414,7 +414,7 @@ public final class GroupSimulation {
           if (coordinator == null || coordinator.gone) {
             return;
           }
-          GroupOracle.Delivery delivery = ghost.delivered();
+          GroupOracle.Delivery delivery = oracle.delivered();
           coordinator.ask(
               mutated(request),
               response -> {
@@ -425,7 +425,7 @@ public final class GroupSimulation {
                         && response.error() == ErrorCode.NONE
                         && !coordinator.accepted.add(request);
                 if (!isRepeated) {
-                  ghost.answered(delivery, request, response);
+                  oracle.answered(delivery, request, response);
                 }
                 send(() -> answer.accept(response));
                 if (mutant == Mutant.ASSIGN_BEFORE_REVOKE
@@ -442,7 +442,7 @@ public final class GroupSimulation {
         ? new CommitOffsets(
             GROUP,
             commit.memberId(),
-            ghost.generation(),
+            oracle.generation(),
             commit.version(),
             commit.sequence(),
             commit.offsets())

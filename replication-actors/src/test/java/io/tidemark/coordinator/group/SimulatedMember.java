@@ -104,7 +104,7 @@ final class SimulatedMember {
       return from;
     }
     int epoch = sim.topic.epochOf(partition, from.offset(), leader);
-    sim.ghost.consumed(partition, from.offset(), epoch);
+    sim.oracle.consumed(partition, from.offset(), epoch);
     return new CommittedOffset(partition, from.offset() + 1, epoch);
   }
 
@@ -143,7 +143,7 @@ final class SimulatedMember {
       sim.send(() -> whenAwake(() -> perform(core.coordinatorFound(leader, epoch, sim.now))));
     } else if (effect instanceof MemberEffect.Send send) {
       if (send.request() instanceof Heartbeat) {
-        asked = sim.ghost.offsets();
+        asked = sim.oracle.offsets();
       }
       sim.ask(
           send.broker(),
@@ -152,7 +152,7 @@ final class SimulatedMember {
     } else if (effect instanceof MemberEffect.Start start) {
       PartitionId partition = start.partition().partition();
       sim.count("started");
-      sim.ghost.started(this, start.partition(), asked);
+      sim.oracle.started(this, start.partition(), asked);
       highest.put(partition, start.partition().offset());
       positions.put(
           partition,

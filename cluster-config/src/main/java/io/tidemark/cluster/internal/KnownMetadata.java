@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /** What a node knows of its cluster: the newest metadata and the active controller. Thread-safe. */
-final class ClusterView {
+final class KnownMetadata {
   private final int brokerId;
   private final UUID incarnation;
   private final List<NodeObserver> observers = new ArrayList<>();
@@ -21,7 +21,7 @@ final class ClusterView {
 
   private volatile String controllerAddress;
 
-  ClusterView(int brokerId, UUID incarnation) {
+  KnownMetadata(int brokerId, UUID incarnation) {
     this.brokerId = brokerId;
     this.incarnation = incarnation;
   }
