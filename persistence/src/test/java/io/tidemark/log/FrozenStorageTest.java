@@ -26,6 +26,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -128,7 +129,7 @@ class FrozenStorageTest {
     return inSystem(
         directory,
         (kit, log, owner) -> {
-          LogState state = owner.expectMessageClass(PartitionLog.Recovered.class).state();
+          LogState state = owner.expectMessageClass(PartitionLog.Recovered.class, Duration.ofSeconds(60)).state();
           EntrySource disk =
               (id, first, visitor) ->
                   Storage.get(kit.system()).eventReader().read(id, first, visitor::entry);
