@@ -63,6 +63,10 @@ final class Repeats {
       limit(data.groupId(), data.members().size());
     } else if (request instanceof OffsetDeleteRequestData data) {
       limit(data.groupId(), data.topics().size());
+      Repeats all = new Repeats();
+      data.topics()
+          .forEach(
+              topic -> all.remove(topic.name(), topic.partitions(), it -> it.partitionIndex()));
     }
   }
 

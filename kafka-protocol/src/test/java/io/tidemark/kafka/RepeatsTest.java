@@ -9,6 +9,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -76,5 +79,20 @@ class RepeatsTest {
     assertEquals(1, topics.findAll("b", first.topicId()).size());
     topics.removeIf(it -> it == first);
     assertEquals(List.of(), topics.find("a", first.topicId()).partitionData());
+  }
+
+  @Test
+  void the_offset_of_a_repeated_partition_is_deleted_once() {
+    var request = new OffsetDeleteRequestData().setGroupId("group");
+    for (int i = 0; i < 3; i++) {
+      var topic = new OffsetDeleteRequestTopic().setName("orders");
+      topic.partitions().add(new OffsetDeleteRequestPartition().setPartitionIndex(7));
+      request.topics().add(topic);
+    }
+
+    Repeats.remove(request);
+
+    assertEquals(
+        List.of(1, 0, 0), request.topics().stream().map(it -> it.partitions().size()).toList());
   }
 }

@@ -129,7 +129,10 @@ class FrozenStorageTest {
     return inSystem(
         directory,
         (kit, log, owner) -> {
-          LogState state = owner.expectMessageClass(PartitionLog.Recovered.class, Duration.ofSeconds(60)).state();
+          LogState state =
+              owner
+                  .expectMessageClass(PartitionLog.Recovered.class, Duration.ofSeconds(60))
+                  .state();
           EntrySource disk =
               (id, first, visitor) ->
                   Storage.get(kit.system()).eventReader().read(id, first, visitor::entry);

@@ -154,6 +154,10 @@ public final class GroupAdminRequests {
         Optional.ofNullable(topics.partition(topic.name(), Uuid.ZERO_UUID, each.partitionIndex()))
             .ifPresent(id -> known.put(id, partition));
       }
+      // Each request makes the coordinator read all subscriptions. One shows the group's errors.
+      if (known.isEmpty() && response.topics().size() > 1) {
+        continue;
+      }
       steps.add(
           () ->
               groups.ask(
