@@ -138,8 +138,8 @@ public final class RecordBatches {
   }
 
   /**
-   * The most that a produced batch may have after decompression. A batch that would be accepted
-   * without compression is always accepted with it.
+   * The maximum size of a produced batch after decompression. This limit never rejects a batch that
+   * would be accepted uncompressed.
    */
   public static int maxDecompressedBytes(int batchBytes, int maxRecordBatchBytes) {
     long byRatio = Math.min((long) MAX_RATIO * batchBytes, MAX_BYTES_BY_RATIO);

@@ -54,7 +54,7 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
    * @param voters addresses of the quorum's voters
    * @param leader the address of its leader, null while it is not known
    * @param registered whether the quorum has accepted this node's broker
-   * @param restartNode runs when the node is in another cluster than the leader
+   * @param restartNode runs when this node and the quorum's leader are in different Akka clusters
    */
   record Node(
       List<String> voters,

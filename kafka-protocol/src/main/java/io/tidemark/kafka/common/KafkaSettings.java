@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * @param maxConnections in all and per address
  * @param security who may connect
  * @param directory the node's storage directory, which tools show
- * @param node the node's other settings, some of which tools show
+ * @param node the node's other settings; Kafka's tools show some of them
  */
 public record KafkaSettings(
     int port,
