@@ -40,12 +40,14 @@ public final class NodeProcesses implements AutoCloseable {
 
   private final Path dir;
   private final Launch launch;
-  private final List<String> addresses;
+  private final int count;
   private final List<Integer> ports;
 
   /** Those that should run. */
   private final Map<Integer, Process> processes = new HashMap<>();
 
+  private final List<String> arguments = new ArrayList<>();
+  private String host = "127.0.0.1";
   private boolean http;
   private boolean closed;
 
@@ -53,7 +55,7 @@ public final class NodeProcesses implements AutoCloseable {
     this.dir = dir;
     this.launch = launch;
     this.ports = FreePorts.find(count * (3 + Port.values().length));
-    this.addresses = ports.stream().limit(count).map(port -> "127.0.0.1:" + port).toList();
+    this.count = count;
   }
 
   public int arteryPortOf(int id) {
@@ -64,6 +66,15 @@ public final class NodeProcesses implements AutoCloseable {
   @SuppressWarnings("EnumOrdinal") // Only an index within this process.
   public int portOf(int id, Port port) {
     return ports.get(count() * (1 + port.ordinal()) + id - 1);
+  }
+
+  /** The ports on which other nodes reach this one. */
+  public List<Integer> portsOf(int id) {
+    List<Integer> all = new ArrayList<>(List.of(arteryPortOf(id)));
+    for (Port port : Port.values()) {
+      all.add(portOf(id, port));
+    }
+    return all;
   }
 
   /** A free port for Kafka's clients. The node opens it only if its options say so. */
@@ -82,8 +93,19 @@ public final class NodeProcesses implements AutoCloseable {
         .toList();
   }
 
-  public List<String> addresses() {
-    return addresses;
+  public synchronized List<String> addresses() {
+    return ports.stream().limit(count).map(port -> host + ":" + port).toList();
+  }
+
+  /** Makes the nodes look each other up as {@code localhost}. Call it before they start. */
+  public synchronized void withHostName() {
+    host = "localhost";
+    arguments.add("--host=" + host);
+  }
+
+  /** Gives all nodes these settings, in HOCON. Call it once, before they start. */
+  public synchronized void withSettings(String settings) throws IOException {
+    arguments.add("--config=" + Files.writeString(dir.resolve("nodes.conf"), settings));
   }
 
   /** Gives each node a management port. Call it before they start. */
@@ -97,7 +119,7 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   public int count() {
-    return addresses.size();
+    return count;
   }
 
   public synchronized void startAll() throws IOException {
@@ -136,7 +158,8 @@ public final class NodeProcesses implements AutoCloseable {
             "--parent",
             String.valueOf(ProcessHandle.current().pid()),
             "--seed"));
-    command.addAll(addresses);
+    command.addAll(addresses());
+    command.addAll(arguments);
     if (http) {
       command.add("--http=" + ports.get(ports.size() - id));
     }
@@ -186,9 +209,31 @@ public final class NodeProcesses implements AutoCloseable {
 
   /** SIGTERM: the node hands its work over. Returns when it has ended. */
   public void stop(int id) throws InterruptedException {
+    beginStop(id).waitFor();
+  }
+
+  /** SIGTERM, without waiting. Returns the process, which the caller must see to its end. */
+  public Process beginStop(int id) {
     Process process = remove(id);
     process.destroy();
-    process.waitFor();
+    return process;
+  }
+
+  /** SIGSTOP: the process stands still until {@link #resume}. */
+  public void pause(int id) throws IOException, InterruptedException {
+    signal(id, "STOP");
+  }
+
+  public void resume(int id) throws IOException, InterruptedException {
+    signal(id, "CONT");
+  }
+
+  private void signal(int id, String signal) throws IOException, InterruptedException {
+    Process node = process(id);
+    Process kill = new ProcessBuilder("kill", "-" + signal, String.valueOf(node.pid())).start();
+    if (kill.waitFor() != 0 && node.isAlive()) {
+      throw new IllegalStateException("cannot send SIG%s to node %d".formatted(signal, id));
+    }
   }
 
   private synchronized Process remove(int id) {
@@ -212,7 +257,8 @@ public final class NodeProcesses implements AutoCloseable {
         .findAny();
   }
 
-  private Path directoryOf(int id) {
+  /** Holds its storage directory and its log. */
+  public Path directoryOf(int id) {
     return dir.resolve("node-" + id);
   }
 
