@@ -40,6 +40,9 @@ final class BenchCluster {
   /** The options of each node's JVM. */
   interface NodeOptions {
     List<String> of(NodeProcesses nodes, int id);
+
+    /** Runs before the first node starts. */
+    default void prepare(NodeProcesses nodes) throws IOException {}
   }
 
   private final Path dir;
@@ -62,6 +65,7 @@ final class BenchCluster {
             dir,
             NODES,
             new NodeProcesses.Launch(options.main(), id -> jvmOptions(options, settings, id)));
+    settings.prepare(nodes);
   }
 
   /**
@@ -177,6 +181,15 @@ final class BenchCluster {
    * @param collect whether it collects its garbage first
    */
   Counts countsOf(int id, boolean collect) throws Exception {
+    return Counts.parse(ask(id, collect).get(1));
+  }
+
+  /** The same for its process as a whole. */
+  ProcessCounts processCountsOf(int id, boolean collect) throws Exception {
+    return ProcessCounts.parse(ask(id, collect).get(2));
+  }
+
+  private List<String> ask(int id, boolean collect) throws Exception {
     String question = (collect ? NodeCounters.COLLECT : "ask") + " " + ++questions;
     nodes.process(id).getOutputStream().write((question + "\n").getBytes(UTF_8));
     nodes.process(id).getOutputStream().flush();
@@ -186,7 +199,7 @@ final class BenchCluster {
       List<String> answer =
           Files.exists(countersOf(id)) ? Files.readAllLines(countersOf(id)) : List.of("");
       if (answer.get(0).equals(question)) {
-        return Counts.parse(answer.get(1));
+        return answer;
       }
       TimeUnit.MILLISECONDS.sleep(1);
     }

@@ -34,7 +34,8 @@ import picocli.CommandLine.Command;
       CatchUpCommand.class,
       CompactionCommand.class,
       CostCommand.class,
-      IdleCommand.class
+      IdleCommand.class,
+      BudgetCommand.class
     })
 public final class BenchCommand implements Subcommand, Runnable {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;

@@ -92,6 +92,17 @@ final class ClusterOptions {
         "%s %d; allowed: %d to %d".formatted(option, value, least, most));
   }
 
+  /** Returns the chosen names, or all known ones if the option was not given. */
+  List<String> choose(String option, List<String> chosen, List<String> known) {
+    List<String> names = chosen == null ? known : chosen;
+    for (String name : names) {
+      require(
+          known.contains(name),
+          "%s %s; allowed: %s".formatted(option, name, String.join(", ", known)));
+    }
+    return names;
+  }
+
   /** Fills no disk on purpose. */
   void requireSpace(String option, double bytes) throws IOException {
     long free = Files.getFileStore(parent()).getUsableSpace();

@@ -3,6 +3,10 @@ package io.tidemark.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** What Linux tells of all processes together; elsewhere nothing is known. */
 final class Machine {
@@ -60,12 +64,39 @@ final class Machine {
 
   /** What a process has had written to disks, in bytes; 0 when not known. */
   static long bytesWritten(long pid) {
-    return read(Path.of("/proc/" + pid + "/io"))
+    return sum(Path.of("/proc/" + pid + "/io"), "write_bytes:");
+  }
+
+  /** What a process has passed to the kernel for files and sockets, in bytes. */
+  static long bytesPassed(long pid) {
+    return sum(Path.of("/proc/" + pid + "/io"), "wchar:");
+  }
+
+  /** The system calls of a process that read or write. Linux counts no others. */
+  static long systemCalls(long pid) {
+    return sum(Path.of("/proc/" + pid + "/io"), "syscr:", "syscw:");
+  }
+
+  /** How often each living thread of a process has gone to sleep, by the thread's id. */
+  static Map<String, Long> sleepsByThread(long pid) throws IOException {
+    Map<String, Long> sleeps = new HashMap<>();
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+      threads.forEach(
+          it ->
+              sleeps.put(
+                  it.getFileName().toString(),
+                  sum(it.resolve("status"), "voluntary_ctxt_switches:")));
+    }
+    return sleeps;
+  }
+
+  private static long sum(Path file, String... fields) {
+    return read(file)
         .lines()
-        .filter(line -> line.startsWith("write_bytes: "))
-        .mapToLong(line -> Long.parseLong(line.substring("write_bytes: ".length())))
-        .findFirst()
-        .orElse(0);
+        .map(line -> line.split("\\s+"))
+        .filter(words -> List.of(fields).contains(words[0]))
+        .mapToLong(words -> Long.parseLong(words[1]))
+        .sum();
   }
 
   private static String read(Path file) {

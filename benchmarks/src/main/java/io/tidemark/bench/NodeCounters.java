@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Runs in a measured node as its {@code tidemark.storage.metrics}. Each line on the node's standard
- * input asks for its {@link Counts}, which then stand in the file that a system property names,
- * behind that line.
+ * input asks for its {@link Counts} and {@link ProcessCounts}, which then stand in the file that a
+ * system property names, behind that line.
  */
 public final class NodeCounters implements StorageMetrics {
   /** The system property. */
@@ -119,7 +119,8 @@ public final class NodeCounters implements StorageMetrics {
         if (question.startsWith(COLLECT)) {
           System.gc();
         }
-        Files.writeString(fresh, question + "\n" + Counts.now().text() + "\n");
+        Files.writeString(
+            fresh, String.join("\n", question, Counts.now().text(), ProcessCounts.now().text()));
         Files.move(
             fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       }

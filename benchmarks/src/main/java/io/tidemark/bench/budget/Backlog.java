@@ -1,0 +1,53 @@
+package io.tidemark.bench.budget;
+
+import static io.tidemark.cli.local.BlockingCalls.await;
+
+import akka.stream.javadsl.Sink;
+import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.serialization.Deserializer;
+
+/** Reads a partition from its files, several times, each time with a new consumer. */
+final class Backlog implements Work {
+  private static final int PASSES = 4;
+
+  private ProcessCluster cluster;
+  private long records;
+
+  @Override
+  public String name() {
+    return "backlog";
+  }
+
+  /** Most of the backlog must not fit into the nodes' memory for recent records. */
+  @Override
+  public String nodeSettings() {
+    return "tidemark.replication.tail-cache = 8 MiB";
+  }
+
+  @Override
+  public void prepare(ProcessCluster started) throws Exception {
+    cluster = started;
+    Writes writes = Writes.batches(name());
+    writes.prepare(cluster);
+    records = writes.run();
+  }
+
+  @Override
+  public long run() throws Exception {
+    var settings =
+        ConsumerSettings.create(
+            cluster.client(), Deserializer.byteBuffer(), Deserializer.byteBuffer());
+    for (int pass = 0; pass < PASSES; pass++) {
+      await(
+          Consumer.plainSource(
+                  settings, Subscriptions.assignmentFromEarliest(new TopicPartition(name(), 0)))
+              .take(records)
+              .runWith(Sink.ignore(), cluster.system()));
+    }
+    return PASSES * records;
+  }
+}

@@ -1,0 +1,56 @@
+package io.tidemark.bench.budget;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Keeps the margins of {@code budget.txt} so narrow that the check notices a regression. */
+class BudgetTest {
+  private final Budget budget;
+
+  BudgetTest() throws IOException {
+    budget = Budget.load();
+  }
+
+  @Test
+  void the_usual_counts_of_each_work_pass() {
+    for (Work work : Works.all()) {
+      for (Count count : Count.values()) {
+        assertEquals(Optional.empty(), checkWithExtra(work.name(), count, 0));
+      }
+    }
+  }
+
+  @Test
+  void one_more_copy_of_each_record_in_one_process_fails() {
+    for (String work : new String[] {"batches", "backlog"}) {
+      assertTrue(checkWithExtra(work, Count.ALLOCATED_BYTES, Writes.RECORD_BYTES).isPresent());
+      assertTrue(
+          checkWithExtra(work, Count.CLIENT_ALLOCATED_BYTES, Writes.RECORD_BYTES).isPresent());
+    }
+  }
+
+  @Test
+  void one_more_message_or_flush_for_a_lone_record_fails() {
+    assertTrue(checkWithExtra("lone", Count.MESSAGES, 1).isPresent());
+    assertTrue(checkWithExtra("lone", Count.FLUSHES, 1).isPresent());
+  }
+
+  @Test
+  void a_work_without_a_budget_fails() {
+    assertTrue(budget.check("new", Count.MESSAGES, 0).orElseThrow().contains("has no budget"));
+  }
+
+  @Test
+  void a_line_without_a_limit_is_rejected() {
+    assertThrows(IllegalArgumentException.class, () -> new Budget("lone messages 20"));
+  }
+
+  private Optional<String> checkWithExtra(String work, Count count, double extra) {
+    return budget.check(work, count, budget.lineOf(work, count).usual() + extra);
+  }
+}
