@@ -57,7 +57,8 @@ class DispatchTest {
           new Exemption(
               "ControllerReplica ReplicaEffect",
               "refused: a quorum does not want them",
-              "CheckCompaction CheckRetention Clean FindAndAnswer ForgetPeer Forward ProposeIsr Verify"),
+              "CheckCompaction CheckRetention Clean FindAndAnswer ForgetPeer Forward ProposeIsr Verify"
+                  + " WalkAndAnswer"),
           new Exemption(
               "DiskWork BrokerEffect",
               "refused: BrokerNode does the others",
@@ -83,7 +84,7 @@ class DispatchTest {
               "refused with INVALID_REQUEST",
               "CompactRequest"
                   + " DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
-                  + " ListOffsetsRequest ProduceRequest WriteMarkerRequest"),
+                  + " ListOffsetsRequest ProduceRequest ReadStreamRequest WriteMarkerRequest"),
           new Exemption(
               "LogAccess LogEvent",
               "no others change what the cache holds",
@@ -92,8 +93,8 @@ class DispatchTest {
                   + " VoteRecorded VotersRecorded"),
           new Exemption(
               "PartitionLeaderCore ReplicaRequest",
-              "ReplicaCore answers the first, and partitions have no snapshots",
-              "CompactRequest FetchSnapshotRequest"),
+              "ReplicaCore answers the first two, and partitions have no snapshots",
+              "CompactRequest ReadStreamRequest FetchSnapshotRequest"),
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
@@ -102,7 +103,7 @@ class DispatchTest {
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",
               "Accepted CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
-                  + " ListOffsetsResponse ProduceResponse"),
+                  + " ListOffsetsResponse ProduceResponse ReadStreamResponse"),
           new Exemption(
               "QuorumRequests ControllerRequest",
               "the controller decides the others",
@@ -124,7 +125,7 @@ class DispatchTest {
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
               "Accepted CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
-                  + " OffsetsForLeaderEpochResponse ProduceResponse"),
+                  + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse"),
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",

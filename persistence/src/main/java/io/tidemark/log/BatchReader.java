@@ -94,7 +94,7 @@ public final class BatchReader {
   }
 
   /** The event to start reading from for an offset; −1 when there is none. */
-  private long firstEventFor(LogState log, long offset) throws IOException {
+  long firstEventFor(LogState log, long offset) throws IOException {
     if (offset < log.cleaning().end()) {
       return log.cleaning().layout().placeOf(offset).from();
     }

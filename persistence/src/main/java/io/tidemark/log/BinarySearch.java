@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** Binary search. */
-final class BinarySearch {
+public final class BinarySearch {
   private BinarySearch() {}
 
   /**
    * The index of the first element that fulfils the condition; the list's size when there is none.
    * All elements after that one must fulfil it too.
    */
-  static <T> int first(List<T> list, Predicate<T> condition) {
+  public static <T> int first(List<T> list, Predicate<T> condition) {
     int low = 0;
     int high = list.size();
     while (low < high) {

@@ -102,6 +102,47 @@ class FileRegionsTest {
   }
 
   @Test
+  void a_batch_by_position_equals_the_one_of_a_read_and_needs_no_second_scan() throws IOException {
+    int[] scans = {0};
+    BatchFinder finder =
+        new BatchFinder(
+            (id, from, visitor) -> {
+              scans[0]++;
+              files.logs().read(id, from, visitor);
+            },
+            ID);
+    for (int i = 0; i < 300; i++) {
+      append(2 + random.nextInt(3), random.nextInt(4_000));
+      long committed = state.endOffset() - 1;
+      long offset = random.nextLong(committed);
+      assertEquals(offset, finder.find(state, offset, committed).baseOffset());
+      if (random.nextInt(3) == 0) {
+        add(new LogEvent.LogTruncated(committed));
+      }
+    }
+    for (int round = 0; round < 2; round++) {
+      scans[0] = 0;
+      for (long offset = state.endOffset() - 1; offset >= 0; offset--) {
+        assertEquals(
+            reader.read(state, offset, offset + 1, 1),
+            finder.find(state, offset, state.endOffset()).buffer());
+      }
+    }
+    assertEquals(0, scans[0]);
+  }
+
+  @Test
+  void a_batch_by_position_is_checked_for_damage() throws IOException {
+    BatchFinder finder = new BatchFinder(files.logs(), ID);
+    append(1, 200_000);
+    finder.find(state, 0, 1);
+
+    LogFixture.damage(files.segments(ID).get(0), 150_000);
+
+    assertThrows(DamagedLogException.class, () -> finder.find(state, 0, 1));
+  }
+
+  @Test
   void small_events_are_read_instead_of_sent_as_file_regions() throws IOException {
     for (int i = 0; i < 50; i++) {
       append(1, 100);

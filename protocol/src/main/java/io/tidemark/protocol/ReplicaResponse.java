@@ -10,4 +10,5 @@ public sealed interface ReplicaResponse extends Response
         FetchSnapshotResponse,
         TransactionResponse,
         CompactResponse,
+        ReadStreamResponse,
         DescribeProducersResponse {}

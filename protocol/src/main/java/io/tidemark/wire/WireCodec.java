@@ -18,6 +18,8 @@ import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.record.NewerVersionException;
@@ -72,6 +74,9 @@ record WireCodec<T>(
           of('S', FetchSnapshotRequest.class, WireFormat::put, WireFormat::fetchSnapshotRequest),
           of('s', FetchSnapshotResponse.class, WireFormat::put, WireFormat::fetchSnapshotResponse)
               .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
+          of('W', ReadStreamRequest.class, WireFormat::put, WireFormat::readStreamRequest),
+          of('w', ReadStreamResponse.class, WireFormat::put, WireFormat::readStreamResponse)
+              .with(it -> it.page().batch(), ReadStreamResponse::withBatch),
           cbor('T', CoordinatorRequest.class),
           cbor('t', TransactionResponse.class),
           cbor('M', WriteMarkerRequest.class),

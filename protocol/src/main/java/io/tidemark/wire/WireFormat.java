@@ -20,8 +20,12 @@ import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Fields;
+import io.tidemark.stream.StreamPage;
+import io.tidemark.stream.StreamWalk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -261,6 +265,29 @@ final class WireFormat {
 
   static DeleteRecordsResponse deleteRecordsResponse(ByteBuffer in) {
     return new DeleteRecordsResponse(error(in), in.getLong(), leader(in));
+  }
+
+  static void put(ByteBuffer out, ReadStreamRequest r) {
+    put(out, r.partition());
+    StreamWalk walk = r.walk();
+    out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minNumber());
+    out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes());
+  }
+
+  static ReadStreamRequest readStreamRequest(ByteBuffer in) {
+    return new ReadStreamRequest(
+        partition(in),
+        new StreamWalk(in.getLong(), in.getLong(), in.getLong(), in.getInt(), in.getInt()));
+  }
+
+  static void put(ByteBuffer out, ReadStreamResponse r) {
+    put(out, r.error());
+    out.putLong(r.page().offset()).putLong(r.page().next()).putLong(r.page().minOffset());
+  }
+
+  static ReadStreamResponse readStreamResponse(ByteBuffer in) {
+    return new ReadStreamResponse(
+        error(in), new StreamPage(in.getLong(), in.getLong(), in.getLong(), NOTHING));
   }
 
   static void put(ByteBuffer out, CompactRequest r) {

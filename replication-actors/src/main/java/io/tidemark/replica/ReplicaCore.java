@@ -10,6 +10,8 @@ import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.replica.PartitionLeaderCore.LeaderStart;
 import io.tidemark.replica.Role.Active;
@@ -21,6 +23,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.replication.Throttle;
+import io.tidemark.stream.StreamWalk;
 import java.util.List;
 import java.util.Map;
 
@@ -280,6 +283,10 @@ public class ReplicaCore {
       compaction.request(ask.token(), step);
       return;
     }
+    if (request instanceof ReadStreamRequest read && request.partition().equals(partition)) {
+      walk(ask.token(), read.walk(), step);
+      return;
+    }
     // The topic's ID counts too, because a topic that was created again is a different one.
     if (role instanceof PartitionLeaderCore leading && request.partition().equals(partition)) {
       leading.asked(ask, step);
@@ -295,6 +302,17 @@ public class ReplicaCore {
     }
     String reason = "broker " + self + " is not the leader of this partition; nothing was written";
     step.answer(ask.token(), request.refused(error, currentLeader(), reason));
+  }
+
+  private void walk(long token, StreamWalk walk, Step step) {
+    LogState log = role == Idle.ENDED ? null : log();
+    long committed =
+        log == null || log.isHalfCopied() ? 0 : Math.min(highWatermark, log.endOffset());
+    if (log == null || walk.offset() >= committed) {
+      step.answer(token, ReadStreamResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE));
+    } else {
+      step.add(new ReplicaEffect.WalkAndAnswer(token, walk, committed, log));
+    }
   }
 
   private CurrentLeader currentLeader() {

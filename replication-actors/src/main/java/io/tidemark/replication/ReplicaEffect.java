@@ -12,6 +12,7 @@ import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.TransactionRequest;
 import io.tidemark.record.RecordBatches;
+import io.tidemark.stream.StreamWalk;
 import java.nio.ByteBuffer;
 
 /**
@@ -115,6 +116,10 @@ public sealed interface ReplicaEffect {
           : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
     }
   }
+
+  /** Reads a page of a stream from the batches below {@code committed}, and answers with it. */
+  record WalkAndAnswer(long token, StreamWalk walk, long committed, LogState log)
+      implements ReplicaEffect {}
 
   /**
    * Sends a request to the replica on another broker.

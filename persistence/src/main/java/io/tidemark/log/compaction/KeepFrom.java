@@ -1,6 +1,7 @@
 package io.tidemark.log.compaction;
 
 import io.tidemark.common.Header;
+import io.tidemark.record.Record;
 import io.tidemark.record.RecordReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -32,11 +33,25 @@ public final class KeepFrom {
    * counts as 0.
    */
   static long of(RecordReader record) {
-    ByteBuffer value = record.header(ENCODED_NAME);
-    if (value == null) {
-      return record.offset();
+    return of(record.header(ENCODED_NAME), record.offset());
+  }
+
+  /** The same for a record that was read. */
+  public static long of(Record record) {
+    ByteBuffer value = null;
+    for (Header header : record.headers()) {
+      if (header.key().equals(NAME)) {
+        value = header.value() == null ? ByteBuffer.allocate(0) : header.value().slice();
+      }
     }
-    return value.remaining() == Long.BYTES ? Math.min(value.getLong(0), record.offset()) : 0;
+    return of(value, record.offset());
+  }
+
+  private static long of(ByteBuffer value, long offset) {
+    if (value == null) {
+      return offset;
+    }
+    return value.remaining() == Long.BYTES ? Math.min(value.getLong(0), offset) : 0;
   }
 
   static boolean isTombstone(RecordReader record) {

@@ -8,7 +8,7 @@ import java.util.UUID;
  * nobody can choose two keys with the same hash. It allocates nothing, because a pass hashes every
  * record twice.
  */
-final class KeyHash {
+public final class KeyHash {
   private final UUID salt;
   private long v0;
   private long v1;
@@ -20,14 +20,14 @@ final class KeyHash {
 
   long second;
 
-  KeyHash(UUID salt) {
+  public KeyHash(UUID salt) {
     this.salt = salt;
   }
 
   /**
    * @param key big-endian; its position does not change
    */
-  void hash(ByteBuffer key) {
+  public void hash(ByteBuffer key) {
     v0 = salt.getMostSignificantBits() ^ 0x736f6d6570736575L;
     v1 = salt.getLeastSignificantBits() ^ 0x646f72616e646f6dL ^ 0xee;
     v2 = salt.getMostSignificantBits() ^ 0x6c7967656e657261L;
@@ -45,6 +45,14 @@ final class KeyHash {
     first = squeeze();
     v1 ^= 0xdd;
     second = squeeze();
+  }
+
+  public long first() {
+    return first;
+  }
+
+  public long second() {
+    return second;
   }
 
   private void absorb(long word) {

@@ -5,6 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.log.BatchReader;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.ReplicaMessage;
@@ -92,6 +93,21 @@ public final class FetchResponder {
                 failure));
   }
 
+  /** Reads a page of a stream from disk. */
+  void answer(ReplicaEffect.WalkAndAnswer walk) {
+    context.pipeToSelf(
+        log.read(walk),
+        (page, failure) ->
+            new ReadCompleted(
+                new ReplicaEffect.Answer(
+                    walk.token(),
+                    failure == null
+                        ? page
+                        : ReadStreamResponse.failed(lost(walk.walk().offset(), failure))),
+                false,
+                failure));
+  }
+
   public void wasRead(ReadCompleted read) {
     answer(read.answer(), read.throttled());
   }
@@ -104,6 +120,10 @@ public final class FetchResponder {
   }
 
   private FetchResponse lost(ReplicaEffect.ReadAndAnswer read, Throwable failure) {
+    return read.failed(lost(read.from(), failure));
+  }
+
+  private ErrorCode lost(long offset, Throwable failure) {
     long now = System.nanoTime();
     if (now - loggedAt >= QUIET_NANOS) {
       loggedAt = now;
@@ -111,10 +131,10 @@ public final class FetchResponder {
           "cannot read {} on broker {} at offset {}; readers retry",
           name.get(),
           broker,
-          read.from(),
+          offset,
           failure);
     }
-    return read.failed(ErrorCode.KAFKA_STORAGE_ERROR);
+    return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
   private static ListOffsetsResponse listed(

@@ -5,6 +5,7 @@ import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.log.BatchFinder;
 import io.tidemark.log.BatchReader;
 import io.tidemark.log.EntrySource;
 import io.tidemark.log.LogEvent;
@@ -14,9 +15,11 @@ import io.tidemark.log.compaction.BatchSource;
 import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.record.FileRegion;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.stream.StreamWalk;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,6 +59,7 @@ public final class LogAccess {
 
   private final ActorRef<PartitionLog.Command> writer;
   private final BatchReader reader;
+  private final BatchFinder finder;
   private final TailCache cache;
   private final Executor blocking;
   private final Executor forClients;
@@ -75,6 +79,7 @@ public final class LogAccess {
       String persistenceId,
       ActorRef<PartitionLog.Notice> owner) {
     this.reader = new BatchReader(place.source(), persistenceId);
+    this.finder = new BatchFinder(place.source(), persistenceId);
     this.cache = new TailCache(place.cacheBudget());
     this.diskFull = place.diskFull();
     this.freeBytes = place.freeBytes();
@@ -171,6 +176,12 @@ public final class LogAccess {
    */
   public CompletionStage<BatchReader.Found> find(LogState log, long timestamp, long limit) {
     return offThread(forClients, () -> reader.find(log, timestamp, limit));
+  }
+
+  /** Reads a page of a stream from disk, on another thread than the actor's. */
+  CompletionStage<ReadStreamResponse> read(ReplicaEffect.WalkAndAnswer read) {
+    StreamWalk.Batches batches = offset -> finder.find(read.log(), offset, read.committed());
+    return offThread(() -> ReadStreamResponse.of(read.walk().read(batches)));
   }
 
   private interface DiskRead<T> {

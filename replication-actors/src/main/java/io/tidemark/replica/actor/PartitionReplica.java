@@ -422,6 +422,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       reads.answer(read);
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
       reads.answer(find);
+    } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
+      reads.answer(walk);
     } else if (effect instanceof ReplicaEffect.Send send) {
       send(send);
     } else if (effect instanceof ReplicaEffect.ForgetPeer forget) {

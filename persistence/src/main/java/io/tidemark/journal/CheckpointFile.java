@@ -1,0 +1,53 @@
+package io.tidemark.journal;
+
+import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.stream.IndexCheckpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file with the checkpoint of a log's index. It is in the log's folder, so it is deleted and
+ * set aside with the log. Its methods block on the disk.
+ */
+public record CheckpointFile(Path path) {
+  private static final Logger LOG = LoggerFactory.getLogger(CheckpointFile.class);
+
+  public static CheckpointFile of(Storage storage, String persistenceId) {
+    return new CheckpointFile(storage.logs().folder(persistenceId).resolve("streams"));
+  }
+
+  /** Empty if there is none, or if it cannot be read. */
+  public Optional<IndexCheckpoint> read() {
+    try (InputStream in = Files.newInputStream(path)) {
+      return Optional.of(IndexCheckpoint.read(in, Files.size(path)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    } catch (IOException e) {
+      LOG.warn("Cannot use the checkpoint {}, and reads the whole log instead: {}", path, "" + e);
+      return Optional.empty();
+    }
+  }
+
+  /** Replaces the file atomically. After a failure, the older checkpoint stays. */
+  public void write(IndexCheckpoint checkpoint) {
+    Path next = DurableFiles.next(path);
+    try {
+      try (FileChannel channel = DurableFiles.openOrCreate(next)) {
+        checkpoint.write(Channels.newOutputStream(channel.truncate(0)));
+        channel.force(true);
+      }
+      DurableFiles.moveIntoPlace(next, path);
+    } catch (IOException e) {
+      DurableFiles.discard(next, e);
+      LOG.warn("Cannot write the checkpoint {}; the next start reads more: {}", path, "" + e);
+    }
+  }
+}
