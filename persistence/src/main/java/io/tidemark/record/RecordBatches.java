@@ -181,7 +181,7 @@ public final class RecordBatches {
             "record %d has %d headers, but the limit is %d"
                 .formatted(expected, reader.headerCount(), RecordReader.MAX_HEADERS));
       }
-      if (needsKeys && reader.key() == null) {
+      if (needsKeys && !reader.hasKey()) {
         throw new CorruptRecordException(
             "the topic is compacted, and record %d of the batch has no key; give each record a key"
                 .formatted(expected));

@@ -146,6 +146,10 @@ public final class RecordReader {
     return view(valueAt, valueLength);
   }
 
+  public boolean hasKey() {
+    return keyLength != ABSENT;
+  }
+
   public boolean hasValue() {
     return valueLength != ABSENT;
   }

@@ -55,6 +55,6 @@ public final class KeepFrom {
   }
 
   static boolean isTombstone(RecordReader record) {
-    return !record.hasValue() && record.key() != null && record.header(ENCODED_NAME) == null;
+    return !record.hasValue() && record.hasKey() && record.header(ENCODED_NAME) == null;
   }
 }

@@ -2,7 +2,6 @@ package io.tidemark.log.compaction;
 
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordReader;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 
@@ -16,6 +15,9 @@ final class Mark {
   private final Set<Long> remembered;
   private final ReplacedRecords replaced;
   private final KeyMap keys;
+
+  /** Empty between steps. */
+  private final HashedRecords waiting;
 
   private Scan scan;
   private boolean filling;
@@ -41,7 +43,8 @@ final class Mark {
     this.sizes = sizes;
     this.replaced = replaced;
     this.remembered = plan.rememberedBatches();
-    this.keys = new KeyMap(sizes.map(), plan.end() - plan.firstDirty(), plan.salt());
+    this.keys = new KeyMap(sizes.map(), plan.end() - plan.firstDirty());
+    this.waiting = new HashedRecords(plan.salt());
     beginFilling(plan.firstDirty());
   }
 
@@ -51,6 +54,7 @@ final class Mark {
       return new CleanerProgress.Reading();
     }
     scan.next(source).forEach(this::mark);
+    markWaiting();
     if (scan.hasEnded() && (lastRound || partial)) {
       return new CleanerProgress.Marked(
           partial ? roundStart : roundEnd,
@@ -77,7 +81,7 @@ final class Mark {
         return;
       }
     }
-    if (scan.hasEnded()) {
+    if (fillWaiting() && scan.hasEnded()) {
       beginMarking(plan.end(), true);
     }
   }
@@ -90,13 +94,24 @@ final class Mark {
       }
       boolean young = record.timestamp() > plan.retained().afterTimestamp();
       if (young || record.offset() >= plan.retained().fromOffset()) {
-        youngTimestamp = young ? record.timestamp() : Long.MIN_VALUE;
-        beginMarking(record.offset(), true);
+        if (fillWaiting()) {
+          youngTimestamp = young ? record.timestamp() : Long.MIN_VALUE;
+          beginMarking(record.offset(), true);
+        }
         return false;
       }
-      ByteBuffer key = record.key();
-      if (key != null && !keys.raise(key, KeepFrom.of(record))) {
-        beginMarking(record.offset(), false);
+      if (record.hasKey() && waiting.add(record, -1) && !fillWaiting()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns false if the map is full, which ends the filling. */
+  private boolean fillWaiting() {
+    for (HashedRecords.Entry record : waiting.take(keys)) {
+      if (!keys.raise(record.first, record.second, record.replacesBelow)) {
+        beginMarking(record.offset, false);
         return false;
       }
     }
@@ -125,21 +140,23 @@ final class Mark {
         deadBytes += keptMarker ? 0 : bytes;
       } else if (record.offset() >= roundEnd) {
         dirtyBytes += bytes;
-      } else if (replaced.contains(number) || plan.isExpired(record) || markIfReplaced(record)) {
+      } else if (replaced.contains(number) || plan.isExpired(record)) {
         deadBytes += bytes;
-      } else if (KeepFrom.isTombstone(record)) {
-        tombstoneBytes += bytes;
+      } else if (record.hasKey() && waiting.add(record, number)) {
+        markWaiting();
       }
     }
   }
 
-  private boolean markIfReplaced(RecordReader record) {
-    ByteBuffer key = record.key();
-    if (key == null || record.offset() >= keys.get(key)) {
-      return false;
+  private void markWaiting() {
+    for (HashedRecords.Entry record : waiting.take(keys)) {
+      boolean isReplaced = record.offset < keys.get(record.first, record.second);
+      if (isReplaced && replaced.add(record.number)) {
+        deadBytes += record.bytes;
+      } else {
+        partial |= isReplaced;
+        tombstoneBytes += record.isTombstone ? record.bytes : 0;
+      }
     }
-    boolean added = replaced.add(number);
-    partial |= !added;
-    return added;
   }
 }

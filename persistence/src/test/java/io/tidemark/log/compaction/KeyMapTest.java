@@ -39,24 +39,36 @@ class KeyMapTest {
     java.security.MessageDigest md5 = java.security.MessageDigest.getInstance("MD5");
     assertEquals(
         ByteBuffer.wrap(md5.digest(one.array())), ByteBuffer.wrap(md5.digest(other.array())));
-    KeyMap keys = new KeyMap(1_024, 10, SALT);
+    KeyMap keys = new KeyMap(1_024, 10);
 
-    keys.raise(one, 5);
+    raise(keys, one, 5);
 
-    assertEquals(List.of(5L, 0L), List.of(keys.get(one), keys.get(other)));
+    assertEquals(List.of(5L, 0L), List.of(get(keys, one), get(keys, other)));
   }
 
   @Test
   void the_default_map_holds_a_million_keys_and_then_refuses_only_new_ones() {
-    KeyMap keys = new KeyMap(CleanerSizes.DEFAULT.map(), Long.MAX_VALUE, SALT);
+    KeyMap keys = new KeyMap(CleanerSizes.DEFAULT.map(), Long.MAX_VALUE);
     ByteBuffer key = ByteBuffer.allocate(Integer.BYTES);
     int held = 0;
-    while (keys.raise(key.putInt(0, held), held + 1)) {
+    while (raise(keys, key.putInt(0, held), held + 1)) {
       held++;
     }
 
     assertTrue(held > 1_000_000, held + " keys");
-    assertTrue(keys.raise(key.putInt(0, 7), 99));
-    assertEquals(99, keys.get(key));
+    assertTrue(raise(keys, key.putInt(0, 7), 99));
+    assertEquals(99, get(keys, key));
+  }
+
+  private static boolean raise(KeyMap keys, ByteBuffer key, long offset) {
+    KeyHash hash = new KeyHash(SALT);
+    hash.hash(key);
+    return keys.raise(hash.first, hash.second, offset);
+  }
+
+  private static long get(KeyMap keys, ByteBuffer key) {
+    KeyHash hash = new KeyHash(SALT);
+    hash.hash(key);
+    return keys.get(hash.first, hash.second);
   }
 }
