@@ -121,6 +121,20 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
+  void a_compacted_topic_names_the_records_without_a_key() throws Exception {
+    String topic = BROKERS.topic(1, "cleanup.policy", "compact");
+    var keyed = new SimpleRecord(1, new byte[1], new byte[1]);
+    var keyless = new SimpleRecord(1, null, new byte[1]);
+    ByteBuffer batch =
+        MemoryRecords.withRecords(Compression.NONE, keyed, keyless, keyed, keyless).buffer();
+
+    PartitionProduceResponse answer = only(produce(leader(topic), topic, batch));
+
+    assertEquals(Errors.INVALID_RECORD, Errors.forCode(answer.errorCode()));
+    assertEquals(List.of(1, 3), answer.recordErrors().stream().map(it -> it.batchIndex()).toList());
+  }
+
+  @Test
   void each_record_must_be_within_the_topics_limits_of_time() throws Exception {
     String topic = BROKERS.topic(1, "message.timestamp.before.max.ms", "" + HOUR_MS);
     long now = System.currentTimeMillis();

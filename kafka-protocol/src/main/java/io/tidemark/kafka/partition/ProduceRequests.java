@@ -164,7 +164,11 @@ public final class ProduceRequests {
                   // Kafka's producers show only this text.
                   write
                       .response()
-                      .setErrorMessage(image.nameOf(write.partition()) + ": " + written.message());
+                      .setErrorMessage(image.nameOf(write.partition()) + ": " + written.message())
+                      .setRecordErrors(
+                          RecordErrors.of(
+                              write.batch(),
+                              image.topicsById().get(write.partition().topicId()).config()));
                 }
                 answers.answered();
               });
