@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -7,10 +8,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -60,7 +64,14 @@ final class Repeats {
     } else if (request instanceof DescribeConfigsRequestData data) {
       keepFirst(data.resources(), it -> it.resourceType() + " " + it.resourceName());
     } else if (request instanceof LeaveGroupRequestData data) {
+      keepFirst(data.members(), it -> it.memberId() + "\0" + it.groupInstanceId());
       limit(data.groupId(), data.members().size());
+    } else if (request instanceof AlterConfigsRequestData data) {
+      requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+    } else if (request instanceof IncrementalAlterConfigsRequestData data) {
+      requireOnce(data.resources(), it -> it.resourceType() + " " + it.resourceName());
+    } else if (request instanceof CreatePartitionsRequestData data) {
+      requireOnce(data.topics(), it -> it.name());
     } else if (request instanceof OffsetDeleteRequestData data) {
       limit(data.groupId(), data.topics().size());
       Repeats all = new Repeats();
@@ -98,6 +109,14 @@ final class Repeats {
   private <T> boolean remove(String topic, List<T> partitions, Function<T, Integer> number) {
     Set<Integer> named = seen.computeIfAbsent(topic, name -> new HashSet<>());
     return partitions.removeIf(it -> !named.add(number.apply(it)));
+  }
+
+  /** Kafka refuses two changes of one thing, too, and its clients do not send them. */
+  private static <T> void requireOnce(Collection<T> changes, Function<T, String> key) {
+    Set<String> named = new HashSet<>();
+    if (!changes.stream().allMatch(it -> named.add(key.apply(it)))) {
+      throw new InvalidRequestException("a request changes the same topic or broker twice");
+    }
   }
 
   /** The keys are strings, because a hash set can order them when they collide. */

@@ -102,25 +102,21 @@ public final class Acls {
       return false;
     }
     boolean allowed = false;
-    for (Key key : keysOf(principal, access.resource(), name)) {
-      for (Acl acl : at(key)) {
-        if (acl.covers(name) && applies(acl, host, access.operation())) {
-          if (acl.permission() == Permission.DENY) {
-            return false;
+    for (String who : List.of(principal, EVERYBODY)) {
+      for (String what : List.of(name, Acl.ANY)) {
+        PSet<Acl> rules = index.get(new Key(who, access.resource(), what));
+        // Even an empty set's iterator is many objects, and a request can have thousands of names.
+        for (Acl acl : rules == null ? Set.<Acl>of() : rules) {
+          if (acl.covers(name) && applies(acl, host, access.operation())) {
+            if (acl.permission() == Permission.DENY) {
+              return false;
+            }
+            allowed = true;
           }
-          allowed = true;
         }
       }
     }
     return allowed;
-  }
-
-  private static List<Key> keysOf(String principal, Resource resource, String name) {
-    return List.of(
-        new Key(principal, resource, name),
-        new Key(principal, resource, Acl.ANY),
-        new Key(EVERYBODY, resource, name),
-        new Key(EVERYBODY, resource, Acl.ANY));
   }
 
   private static boolean applies(Acl acl, String host, Operation operation) {

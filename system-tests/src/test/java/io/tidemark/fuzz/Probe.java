@@ -23,7 +23,7 @@ final class Probe {
   private static final Cost PER_ENTRY = new Cost(8 << 10, 100_000);
 
   /** For an entry that becomes a request to a replica, a coordinator or the controller. */
-  private static final Cost PER_FORWARD = new Cost(16 << 10, 500_000);
+  private static final Cost PER_FORWARD = new Cost(4 << 10, 500_000);
 
   /** The first attempts also load and compile code. */
   private static final int ATTEMPTS = 3;
