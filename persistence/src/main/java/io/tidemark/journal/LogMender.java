@@ -7,7 +7,7 @@ import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.log.LogState;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
-import io.tidemark.record.RecordBatch;
+import io.tidemark.log.SuppliedBatches;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ public final class LogMender {
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
   private final Function<String, LogState> latest;
+  private final BiConsumer<String, LogState> corrections;
   private final Salvage salvage = new Salvage();
   private final Map<String, Mending> attempts = new ConcurrentHashMap<>();
 
@@ -45,12 +47,15 @@ public final class LogMender {
 
   /**
    * @param latest the last state that a log's actor had in this process
+   * @param corrections replaces that state
    */
   public LogMender(
       SegmentLogs logs,
       SnapshotFiles snapshots,
       QuarantineDirectory quarantine,
-      Function<String, LogState> latest) {
+      Function<String, LogState> latest,
+      BiConsumer<String, LogState> corrections) {
+    this.corrections = corrections;
     this.logs = logs;
     this.snapshots = snapshots;
     this.quarantine = quarantine;
@@ -60,26 +65,27 @@ public final class LogMender {
   /**
    * Does the next step in mending a log, or the first one of a new attempt.
    *
-   * @param batches of the range that the last step lacked; empty when there are none
+   * @param batches for the range that the last step lacked
+   * @param isStopped whether no actor uses the log until the attempt ends
    */
-  public MendProgress step(String persistenceId, List<RecordBatch> batches) {
+  public MendProgress step(String persistenceId, SuppliedBatches batches, boolean isStopped) {
     steps.readLock().lock();
     try {
-      return doStep(persistenceId, batches);
+      return doStep(persistenceId, batches, isStopped);
     } finally {
       steps.readLock().unlock();
     }
   }
 
-  private MendProgress doStep(String persistenceId, List<RecordBatch> batches) {
+  private MendProgress doStep(String persistenceId, SuppliedBatches batches, boolean isStopped) {
     MendProgress progress;
     try {
-      progress = attempt(persistenceId).step(batches);
+      progress = attempt(persistenceId).step(batches, isStopped);
     } catch (IOException | RuntimeException e) {
       LOG.debug("A step in mending [{}] failed", persistenceId, e);
       progress = new MendProgress.Failed(e.toString());
     }
-    if (!(progress instanceof MendProgress.Advanced || progress instanceof MendProgress.Lacks)) {
+    if (progress.endsAttempt()) {
       abandon(persistenceId);
     }
     return progress;
@@ -92,7 +98,12 @@ public final class LogMender {
     }
     if (!attempts.containsKey(persistenceId)) {
       SegmentLog log = logs.log(persistenceId);
-      MendingBase base = new MendingBase(log, snapshots, latest.apply(persistenceId));
+      MendingBase base =
+          new MendingBase(
+              log,
+              snapshots,
+              latest.apply(persistenceId),
+              it -> corrections.accept(persistenceId, it));
       attempts.put(persistenceId, new Mending(log, base));
     }
     return attempts.get(persistenceId);
@@ -132,12 +143,25 @@ public final class LogMender {
    */
   public byte[] supply(String persistenceId, MissingRange range, int maxBytes) throws IOException {
     Path folder = logs.folder(persistenceId);
-    byte[] found = salvage.read(folder, range, maxBytes);
+    byte[] found =
+        range.isCleaned()
+            ? salvage.readCleaned(folder, stateOf(persistenceId), range, maxBytes)
+            : salvage.read(folder, range, maxBytes);
     for (Path old : quarantine.journalsOf(folder.getFileName().toString())) {
-      found = found.length > 0 ? found : salvage.read(old, range, maxBytes);
+      if (found.length == 0) {
+        found =
+            range.isCleaned()
+                ? salvage.readCleaned(old, QuarantineDirectory.stateOf(old), range, maxBytes)
+                : salvage.read(old, range, maxBytes);
+      }
     }
     supplied.add(found.length);
     return found;
+  }
+
+  private LogState stateOf(String persistenceId) throws IOException {
+    LogState state = latest.apply(persistenceId);
+    return state.sequenceNr() > 0 ? state : MendingBase.newestIn(snapshots, persistenceId);
   }
 
   /** Returns whether compaction may have removed the range's first batch. Does not block. */

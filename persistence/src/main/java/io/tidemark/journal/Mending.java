@@ -12,8 +12,10 @@ import io.tidemark.journal.segment.StoredEntry;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
+import io.tidemark.log.LostCleanedEvent;
 import io.tidemark.log.LostEvents;
 import io.tidemark.log.MendProgress;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -81,6 +83,10 @@ final class Mending implements AutoCloseable {
 
   private EntryCursor source;
   private LostEvents lost;
+  private LostCleanedEvent lostCleaned;
+
+  /** Whether a segment has stayed as it is for lack of cleaned batches. */
+  private boolean lacksCleaned;
 
   /** Whether {@link #source} is at an entry that has not been copied yet. */
   private boolean hasEntry;
@@ -92,12 +98,17 @@ final class Mending implements AutoCloseable {
   }
 
   /**
-   * @param batches of the range that the last step lacked; empty when there are none
+   * @param supplied for the range that the last step lacked
+   * @param isStopped whether no actor uses the log until the attempt ends
    */
-  MendProgress step(List<RecordBatch> batches) throws IOException {
+  MendProgress step(SuppliedBatches supplied, boolean isStopped) throws IOException {
+    List<RecordBatch> batches = supplied.batches();
     try {
       if (done < 0) {
         return begin();
+      }
+      if (lostCleaned != null && !batches.isEmpty()) {
+        return addCleaned(supplied, isStopped);
       }
       if (mended != null && !batches.isEmpty()) {
         if (batches.get(0).baseOffset() < trail.nextOffset) {
@@ -107,13 +118,34 @@ final class Mending implements AutoCloseable {
         return copy();
       }
       if (mended != null) {
+        lacksCleaned |= lostCleaned != null;
         trail = unmended;
         endCopy();
       }
-      return checkNext();
+      MendProgress progress = checkNext();
+      return lacksCleaned && progress instanceof MendProgress.Finished
+          ? new MendProgress.Impossible("no other replica has a fitting copy of its cleaned part")
+          : progress;
     } catch (IllegalStateException e) {
       return new MendProgress.Impossible(e.getMessage());
     }
+  }
+
+  private MendProgress addCleaned(SuppliedBatches supplied, boolean isStopped) throws IOException {
+    if (!lostCleaned.add(supplied)) {
+      return new MendProgress.Rejected();
+    }
+    if (lostCleaned.log() != trail.state) {
+      if (!isStopped) {
+        return new MendProgress.NeedsStop();
+      }
+      trail.state = lostCleaned.log();
+      base.replace(trail.state);
+      if (unmended.state.sequenceNr() == trail.state.sequenceNr()) {
+        unmended.state = trail.state;
+      }
+    }
+    return copy();
   }
 
   private MendProgress begin() throws IOException {
@@ -194,7 +226,14 @@ final class Mending implements AutoCloseable {
   /** Copies entries until the segment is complete or batches are needed. */
   private MendProgress copy() throws IOException {
     while (mended.next() <= mended.last()) {
-      if (lost != null && !lost.isReplaced()) {
+      long cleaned = trail.state.cleaning().firstEventFrom(mended.next());
+      if (lostCleaned != null) {
+        if (lostCleaned.missing() != null) {
+          return new MendProgress.Lacks(lostCleaned.missing());
+        }
+        append(entryOf(lostCleaned.replacement(System.currentTimeMillis())));
+        lostCleaned = null;
+      } else if (lost != null && !lost.isReplaced()) {
         LogEvent event = lost.next(trail.highWatermark);
         if (event == null) {
           return new MendProgress.Lacks(lost.missing());
@@ -203,8 +242,11 @@ final class Mending implements AutoCloseable {
       } else if (hasEntry && source.sequenceNr() == mended.next()) {
         append(source.entry());
         hasEntry = source.search();
+      } else if (cleaned == mended.next()) {
+        lostCleaned = new LostCleanedEvent(trail.state, cleaned);
       } else {
-        long last = Math.min(mended.last(), hasEntry ? source.sequenceNr() - 1 : Long.MAX_VALUE);
+        long readable = hasEntry ? source.sequenceNr() : Long.MAX_VALUE;
+        long last = Math.min(mended.last(), Math.min(cleaned, readable) - 1);
         lost = lostEvents(mended.next(), last);
         if (lost == null) {
           return new MendProgress.Impossible(
@@ -280,6 +322,7 @@ final class Mending implements AutoCloseable {
   private void endCopy() throws IOException {
     done = mended.last();
     lost = null;
+    lostCleaned = null;
     source = null;
     close();
   }

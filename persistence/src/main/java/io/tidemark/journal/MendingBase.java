@@ -16,12 +16,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Finds the state from which a log is mended, and restores the log's marks and snapshots. */
 final class MendingBase {
 
   private final SegmentLog log;
   private final SnapshotFiles snapshots;
+  private final Consumer<LogState> corrections;
   private final List<SnapshotFiles.Key> damaged = new ArrayList<>();
   private LogState state;
   private boolean isSaved;
@@ -30,8 +32,12 @@ final class MendingBase {
 
   /**
    * @param latest the last state that the log's actor had in this process
+   * @param corrections replaces that state
    */
-  MendingBase(SegmentLog log, SnapshotFiles snapshots, LogState latest) throws IOException {
+  MendingBase(
+      SegmentLog log, SnapshotFiles snapshots, LogState latest, Consumer<LogState> corrections)
+      throws IOException {
+    this.corrections = corrections;
     this.log = log;
     this.snapshots = snapshots;
     this.state = latest;
@@ -56,10 +62,7 @@ final class MendingBase {
       if (content.isEmpty()) {
         damaged.add(key);
       } else if (key.sequenceNr() >= state.sequenceNr()) {
-        state =
-            (LogState)
-                new LogSerializer(null)
-                    .fromBinary(content.get().payload(), content.get().manifest());
+        state = stateIn(content.get());
         isSaved = true;
       }
     } catch (UnreadableFileException e) {
@@ -67,6 +70,25 @@ final class MendingBase {
     } catch (NoSuchFileException deletedMeanwhile) {
       // A newer snapshot has replaced it.
     }
+  }
+
+  private static LogState stateIn(SnapshotFiles.Content content) throws IOException {
+    return (LogState) new LogSerializer(null).fromBinary(content.payload(), content.manifest());
+  }
+
+  /** The state in the newest readable snapshot; an empty one when there is none. */
+  static LogState newestIn(SnapshotFiles snapshots, String persistenceId) throws IOException {
+    for (SnapshotFiles.Key key : snapshots.list(persistenceId)) {
+      try {
+        Optional<SnapshotFiles.Content> content = snapshots.look(persistenceId, key);
+        if (content.isPresent()) {
+          return stateIn(content.get());
+        }
+      } catch (UnreadableFileException | NoSuchFileException lost) {
+        // An older one knows the same pass, or a pass whose events are still true.
+      }
+    }
+    return LogState.EMPTY;
   }
 
   /** Events before the first file count as deleted, as far as the state does not need them. */
@@ -106,15 +128,26 @@ final class MendingBase {
     }
   }
 
+  /** Stores a corrected state, from which the log's next recovery begins. */
+  void replace(LogState corrected) throws IOException {
+    List<SnapshotFiles.Key> older = snapshots.list(log.persistenceId);
+    long newest = older.stream().mapToLong(SnapshotFiles.Key::timestamp).max().orElse(0);
+    state = corrected;
+    saveAt(Math.max(newest + 1, System.currentTimeMillis()));
+    corrections.accept(corrected);
+    snapshots.delete(log.persistenceId, older);
+  }
+
   /** Stores the state, because a mended segment lacks the lost events that had no batches. */
   void save() throws IOException {
     if (!isSaved) {
-      snapshots.save(
-          log.persistenceId,
-          new SnapshotFiles.Key(state.sequenceNr(), System.currentTimeMillis()),
-          LogStates.contentOf(state),
-          () -> {});
-      isSaved = true;
+      saveAt(System.currentTimeMillis());
     }
+  }
+
+  private void saveAt(long timestamp) throws IOException {
+    SnapshotFiles.Key key = new SnapshotFiles.Key(state.sequenceNr(), timestamp);
+    snapshots.save(log.persistenceId, key, LogStates.contentOf(state), () -> {});
+    isSaved = true;
   }
 }

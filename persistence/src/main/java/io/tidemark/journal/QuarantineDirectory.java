@@ -3,6 +3,8 @@ package io.tidemark.journal;
 import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.journal.snapshot.SnapshotFiles;
+import io.tidemark.log.LogState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +51,13 @@ public final class QuarantineDirectory {
     return DurableFiles.list(folder.resolve(name)).stream()
         .filter(it -> it.getFileName().toString().startsWith(StorageDirectory.JOURNAL))
         .toList();
+  }
+
+  /** The last stored state of one of the {@link #journalsOf journals}. */
+  static LogState stateOf(Path journal) throws IOException {
+    String suffix = journal.getFileName().toString().substring(StorageDirectory.JOURNAL.length());
+    return MendingBase.newestIn(
+        new SnapshotFiles(journal.getParent()), StorageDirectory.SNAPSHOTS + suffix);
   }
 
   private static void move(Path from, Path to) throws IOException {

@@ -3,10 +3,14 @@ package io.tidemark.journal;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.journal.segment.DamagedSegment;
 import io.tidemark.journal.segment.EntryCursor;
+import io.tidemark.journal.segment.SegmentFiles;
 import io.tidemark.journal.segment.SegmentHeader;
 import io.tidemark.log.LogEvent.BatchesAppended;
+import io.tidemark.log.LogEvent.BatchesCleaned;
 import io.tidemark.log.LogEventCodec;
+import io.tidemark.log.LogState;
 import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.record.RecordBatch;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds intact batches in the files of a log, for a replica that has lost them. It needs no state
+ * Finds intact batches in the files of a log, for a replica that has lost them. It needs no actor
  * of the log, so it also reads logs that are quarantined or cannot be recovered. Thread-safe.
  */
 final class Salvage {
@@ -28,6 +32,11 @@ final class Salvage {
 
   /** Where the latest answers ended, because their receivers ask for the rest next. */
   private final Map<Question, Place> ends = new LinkedHashMap<>();
+
+  /** The cleaned event that was read last, for the same reason; null for none. */
+  private Place lastCleaned;
+
+  private long lastCleanedNr;
 
   /** The first batches of the range: at least one if it is here, and else at most these bytes. */
   synchronized byte[] read(Path folder, MissingRange range, int maxBytes) throws IOException {
@@ -46,6 +55,58 @@ final class Salvage {
       }
     }
     return found.toByteArray();
+  }
+
+  /**
+   * The same for a cleaned range, from one event. The log's {@link SuppliedBatches.Pass} precedes
+   * the batches.
+   */
+  synchronized byte[] readCleaned(Path folder, LogState log, MissingRange range, int maxBytes)
+      throws IOException {
+    ByteArrayOutputStream found = new ByteArrayOutputStream();
+    found.writeBytes(SuppliedBatches.Pass.of(log).bytes());
+    MissingRange rest = range;
+    for (RecordBatch batch : cleanedBatches(folder, log.cleaning().eventAt(range.from()))) {
+      if (rest.beginsWith(batch)
+          && (rest == range || found.size() + batch.sizeInBytes() <= maxBytes)) {
+        write(batch, found);
+        rest = rest.after(batch);
+      }
+    }
+    return rest == range ? new byte[0] : found.toByteArray();
+  }
+
+  /** Empty when the event is unreadable, or a later pass has deleted it. */
+  private List<RecordBatch> cleanedBatches(Path folder, long sequenceNr) throws IOException {
+    Path file = null;
+    for (Path each : DamagedSegment.filesIn(folder)) {
+      file = SegmentFiles.firstSequenceNrIn(each) <= sequenceNr ? each : file;
+    }
+    if (file == null) {
+      return List.of();
+    }
+    boolean continues =
+        lastCleaned != null && file.equals(lastCleaned.file()) && lastCleanedNr <= sequenceNr;
+    long position = continues ? lastCleaned.position() : SegmentHeader.SIZE;
+    lastCleaned = null;
+    try (OpenFiles files = new OpenFiles(2)) {
+      EntryCursor cursor = DamagedSegment.open(files, file).cursorAt(position);
+      while (cursor.search() && cursor.sequenceNr() <= sequenceNr) {
+        if (cursor.sequenceNr() == sequenceNr
+            && LogEventCodec.decode(cursor.entry().payload()) instanceof BatchesCleaned event) {
+          lastCleaned = new Place(file, cursor.entryAt());
+          lastCleanedNr = sequenceNr;
+          return event.content().list();
+        }
+      }
+    }
+    return List.of();
+  }
+
+  private static void write(RecordBatch batch, ByteArrayOutputStream out) {
+    byte[] bytes = new byte[batch.sizeInBytes()];
+    batch.buffer().get(bytes);
+    out.writeBytes(bytes);
   }
 
   /** Returns whether later segments need not be read. */
@@ -67,9 +128,7 @@ final class Salvage {
           return true;
         }
         if (isNext) {
-          byte[] bytes = new byte[batch.sizeInBytes()];
-          batch.buffer().get(bytes);
-          found.writeBytes(bytes);
+          write(batch, found);
           rest = rest.after(batch);
         }
         // Until then, a truncation may still bring the batch in a later segment.

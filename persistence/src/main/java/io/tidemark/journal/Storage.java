@@ -104,7 +104,7 @@ public final class Storage implements Extension {
       throw new StorageException(
           "Storage directory " + directory.path() + " cannot be used: " + e, e);
     }
-    this.mender = new LogMender(logs, snapshots, quarantine, states::of);
+    this.mender = new LogMender(logs, snapshots, quarantine, states::of, states::reached);
     this.scrub = new Scrub(logs, snapshots, (id, it) -> damages.damaged(id, it));
     this.buffers = new WriteBuffers(settings.writeBufferBytes());
     StorageThreads.repeat(background, settings.flushInterval(), unforced::forceAll);

@@ -37,6 +37,17 @@ public record CleanedRange(
     }
   }
 
+  /** The range of a log that has taken some batches from another replica's pass. */
+  CleanedRange including(long otherHighWatermark, long otherTombstonesRemovedBelow) {
+    return new CleanedRange(
+        start,
+        end,
+        Math.max(highWatermark, otherHighWatermark),
+        firstDirty,
+        Math.max(tombstonesRemovedBelow, otherTombstonesRemovedBelow),
+        expiring);
+  }
+
   void put(ByteBuffer out) {
     out.putLong(start).putLong(end).putLong(highWatermark).putLong(firstDirty);
     out.putLong(tombstonesRemovedBelow).putLong(expiring.below()).putLong(expiring.since());

@@ -69,6 +69,29 @@ public record Cleaning(
         || running != null && running.written().index().beginsSpanIn(first, last);
   }
 
+  /**
+   * The first event of the cleaned part from this one on, which {@link LostCleanedEvent} can
+   * replace; {@link Long#MAX_VALUE} when there is none.
+   */
+  public long firstEventFrom(long sequenceNr) {
+    if (began == 0 || sequenceNr > pass) {
+      return Long.MAX_VALUE;
+    }
+    int span = layout.index().firstAfterEvent(sequenceNr - 1);
+    long next = span < layout.index().size() ? layout.index().point(span).sequenceNr() : pass;
+    return sequenceNr <= began ? began : next;
+  }
+
+  /** The sequence number of the event with this offset; −1 when the offset is not cleaned. */
+  public long eventAt(long offset) {
+    return offset < end() ? layout.placeOf(offset).from() : -1;
+  }
+
+  /** A running pass ends, because it has relied on the old range. */
+  Cleaning with(CleanedRange other) {
+    return new Cleaning(layout, other, began, pass, null, lastEvent, stopped().deadBytes);
+  }
+
   Cleaning started(Running next) {
     return new Cleaning(layout, range, began, pass, next, next.began(), stopped().deadBytes);
   }

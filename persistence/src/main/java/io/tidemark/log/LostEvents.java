@@ -46,7 +46,8 @@ public final class LostEvents {
    *
    * @param before the offset after the last live batch before them; 0 when there is none
    * @param after the first readable live batch after them; null when there is none
-   * @return null when they had cleaned batches, because those differ between replicas
+   * @return null when they belong to a pass, or may have batches that were copied from a cleaned
+   *     log
    */
   public static LostEvents within(
       LogState log, long first, long last, long before, RecordBatch after) {
@@ -58,7 +59,9 @@ public final class LostEvents {
     }
     Cleaning cleaning = log.cleaning();
     long from = Math.max(before, Math.max(log.startOffset(), cleaning.end()));
-    return cleaning.needsEventIn(first, last) || from < Math.min(until, cleaning.highWatermark())
+    // A pass of this log covers all that it has copied from a cleaned part.
+    boolean wereCopied = cleaning.began() == 0 && from < Math.min(until, cleaning.highWatermark());
+    return cleaning.needsEventIn(first, last) || wereCopied
         ? null
         : new LostEvents(index, log.epochs(), first, last, from, until);
   }

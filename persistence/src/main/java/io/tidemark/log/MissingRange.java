@@ -12,30 +12,41 @@ import java.util.List;
  * of these offsets and this epoch is the lost one (log matching, Raft §5.3).
  *
  * @param until the first offset after the range
+ * @param isCleaned whether the range is in the cleaned part. Each replica merges these records into
+ *     other batches, so the first and the last one may reach beyond the range
  */
-public record MissingRange(long from, long until, int epoch) {
+public record MissingRange(long from, long until, int epoch, boolean isCleaned) {
+  public MissingRange(long from, long until, int epoch) {
+    this(from, until, epoch, false);
+  }
+
   /** Returns whether this is the first batch of the range. */
   public boolean beginsWith(RecordBatch batch) {
     return batch.leaderEpoch() == epoch
         && batch.baseOffset() <= from
         && from < batch.nextOffset()
-        && batch.nextOffset() <= until
-        // A cleaner has not removed any of its records.
-        && batch.recordCount() == batch.lastOffsetDelta() + 1
+        && (isCleaned ? from < until : batch.nextOffset() <= until && hasAllRecords(batch))
         && batch.checksumMatches();
+  }
+
+  private static boolean hasAllRecords(RecordBatch batch) {
+    return batch.recordCount() == batch.lastOffsetDelta() + 1;
   }
 
   /** The rest of the range. */
   public MissingRange after(RecordBatch first) {
-    return new MissingRange(first.nextOffset(), until, epoch);
+    return new MissingRange(first.nextOffset(), until, epoch, isCleaned);
   }
 
   /** The batches in another replica's answer, up to the first that is damaged or misplaced. */
-  public List<RecordBatch> batchesIn(ByteBuffer answer) {
+  public SuppliedBatches batchesIn(ByteBuffer answer) {
+    ByteBuffer in = answer.slice();
+    boolean hasPass = isCleaned && in.remaining() >= SuppliedBatches.Pass.BYTES;
+    SuppliedBatches.Pass pass = hasPass ? SuppliedBatches.Pass.get(in) : null;
     List<RecordBatch> found = new ArrayList<>();
     try {
       MissingRange rest = this;
-      for (RecordBatch batch : RecordBatches.list(answer)) {
+      for (RecordBatch batch : RecordBatches.list(in.slice())) {
         if (!rest.beginsWith(batch) || !found.isEmpty() && batch.baseOffset() != rest.from) {
           break;
         }
@@ -43,8 +54,8 @@ public record MissingRange(long from, long until, int epoch) {
         rest = rest.after(batch);
       }
     } catch (CorruptRecordException e) {
-      return List.of();
+      return SuppliedBatches.NONE;
     }
-    return found;
+    return new SuppliedBatches(found, pass);
   }
 }

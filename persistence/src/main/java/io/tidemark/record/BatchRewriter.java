@@ -113,6 +113,24 @@ public final class BatchRewriter {
     copy(marker, true);
   }
 
+  /**
+   * Adds the offsets [{@code from}, {@code until}) of a cleaned batch. It stays as it is if it has
+   * no others.
+   */
+  public void keepPart(RecordBatch batch, long from, long until) {
+    if (batch.baseOffset() >= from && batch.nextOffset() <= until) {
+      copy(batch, true);
+      return;
+    }
+    source = batch;
+    for (RecordReader record = batch.reader(); record.next(); ) {
+      if (record.offset() >= from && record.offset() < until) {
+        add(record);
+      }
+    }
+    finish(Math.min(until, batch.nextOffset()), false);
+  }
+
   private void begin(RecordBatch batch) {
     if (source != null) {
       coverTo(batch.baseOffset());

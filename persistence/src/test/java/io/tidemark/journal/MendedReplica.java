@@ -20,6 +20,8 @@ import io.tidemark.log.LogEventCodec;
 import io.tidemark.log.LogSerializer;
 import io.tidemark.log.LogState;
 import io.tidemark.log.MendProgress;
+import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
@@ -42,6 +44,8 @@ final class MendedReplica {
   /** Empty until {@link #recover}, as in a new process. */
   LogState state = LogState.EMPTY;
 
+  boolean isStopped;
+
   MendedReplica(SimulatedDisk disk) throws IOException {
     this(disk, disk.path("/"));
   }
@@ -62,7 +66,7 @@ final class MendedReplica {
             work -> {});
     this.snapshots = new SnapshotFiles(root.resolve("snapshots"));
     this.quarantine = new QuarantineDirectory(root.resolve("aside"), root.resolve("snapshots"));
-    this.mender = new LogMender(logs, snapshots, quarantine, id -> state);
+    this.mender = new LogMender(logs, snapshots, quarantine, id -> state, (id, it) -> state = it);
   }
 
   static RecordBatch batch(long offset, int epoch, int bytes) {
@@ -125,20 +129,30 @@ final class MendedReplica {
     }
   }
 
-  /** One attempt; the first source with a copy supplies it. */
+  /** One attempt; the first source with a fitting copy supplies it. */
   MendProgress mendFrom(MendedReplica... sources) throws IOException {
-    MendProgress progress = mender.step(ID, List.of());
-    while (progress instanceof MendProgress.Advanced || progress instanceof MendProgress.Lacks) {
-      List<RecordBatch> batches = List.of();
-      for (MendedReplica source : sources) {
-        if (batches.isEmpty() && progress instanceof MendProgress.Lacks lacks) {
-          byte[] answer = source.mender.supply(ID, lacks.range(), 50_000);
-          batches = lacks.range().batchesIn(ByteBuffer.wrap(answer));
-        }
-      }
-      progress = mender.step(ID, batches);
+    MendProgress progress = mender.step(ID, SuppliedBatches.NONE, isStopped);
+    while (!progress.endsAttempt()) {
+      progress =
+          progress instanceof MendProgress.Lacks lacks
+              ? supply(lacks.range(), sources)
+              : mender.step(ID, SuppliedBatches.NONE, isStopped);
     }
     return progress;
+  }
+
+  private MendProgress supply(MissingRange range, MendedReplica... sources) throws IOException {
+    for (MendedReplica source : sources) {
+      SuppliedBatches batches =
+          range.batchesIn(ByteBuffer.wrap(source.mender.supply(ID, range, 50_000)));
+      if (!batches.isEmpty()) {
+        MendProgress progress = mender.step(ID, batches, isStopped);
+        if (!(progress instanceof MendProgress.Rejected)) {
+          return progress;
+        }
+      }
+    }
+    return mender.step(ID, SuppliedBatches.NONE, isStopped);
   }
 
   /** Fetches each batch by its offset, as readers do. */

@@ -10,19 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.SimulatedDisk;
 import io.tidemark.journal.log.DamagedLogException;
-import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.LogMarks;
 import io.tidemark.journal.segment.DamagedSegment;
 import io.tidemark.log.BatchReader;
-import io.tidemark.log.CleanedRange;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
-import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
-import io.tidemark.record.RecordBatches;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -269,48 +265,6 @@ class MendingTest {
       assertEquals(FINISHED, restarted.mendFrom(source));
       restarted.assertWhole(batches);
     }
-  }
-
-  /** The first 60 batches are cleaned, in events of their own between the appends. */
-  private MendedReplica cleaned() throws IOException {
-    MendedReplica replica = new MendedReplica(new SimulatedDisk());
-    for (int i = 0; i < batches.size(); i++) {
-      replica.append(batches.subList(i, i + 1));
-      if (i == 69) {
-        replica.write(new LogEvent.HighWatermarkCheckpointed(120));
-        replica.write(new LogEvent.CleaningStarted(false));
-        for (int from = 0; from < 60; from += 10) {
-          CleanedRange done = new CleanedRange(0, 120, 120, 120, 0, CleanedRange.Tombstones.NONE);
-          ParsedBatches content =
-              new ParsedBatches(RecordBatches.join(batches.subList(from, from + 10)));
-          replica.write(new LogEvent.BatchesCleaned(content, 1, from == 50 ? done : null));
-        }
-      }
-    }
-    return replica;
-  }
-
-  @Test
-  void a_compacted_log_is_mended_except_in_the_events_of_its_cleaned_part() throws IOException {
-    produce(80, 100, 2);
-    MendedReplica source = replica(false);
-    MendedReplica whole = cleaned();
-    whole.saveSnapshot();
-    int refused = 0;
-    for (Path segment : whole.segments()) {
-      for (int position : LogFixture.entryPositions(segment)) {
-        MendedReplica replica = new MendedReplica(whole.disk.copy());
-        replica.recover();
-        replica.flip(replica.disk.path(segment.toString()), position + 20);
-
-        if (replica.mendFrom(source) instanceof MendProgress.Impossible) {
-          refused++;
-        } else {
-          replica.assertWhole(batches);
-        }
-      }
-    }
-    assertEquals(7, refused, "the events of the pass");
   }
 
   private List<Long> readableIn(MendedReplica replica) throws IOException {

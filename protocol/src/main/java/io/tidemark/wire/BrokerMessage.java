@@ -119,15 +119,18 @@ public sealed interface BrokerMessage {
    * @param brokerId the sender
    * @param until the first offset after the range
    * @param epoch the leader epoch of all batches in the range
+   * @param isCleaned whether the range is in the cleaned part of the sender's log
    */
   @ControlMessage.Name("fetch-range")
-  record FetchRange(PartitionId partition, int brokerId, long from, long until, int epoch)
+  record FetchRange(
+      PartitionId partition, int brokerId, long from, long until, int epoch, boolean isCleaned)
       implements BrokerMessage, ControlMessage {}
 
   /**
    * @param brokerId the sender
    * @param from as in the request
-   * @param batches the first batches of the range; empty when the sender has no intact copy
+   * @param batches the first batches of the range, as {@code MissingRange.batchesIn} reads them;
+   *     empty when the sender has no intact copy
    * @param cleaned whether the sender's compaction may have removed the first batch
    */
   @ControlMessage.Name("range-fetched")

@@ -317,7 +317,9 @@ public class BrokerCore {
     PartitionId partition = step.partition();
     if (repairs.mended(step, image, now, out)) {
       logs.changed();
-      if (!repairs.isDamaged(partition) && logs.failureOf(partition) != null) {
+      if (repairs.stopsReplica(partition)) {
+        logs.failed(partition, -1, "its log is damaged and is being mended", now);
+      } else if (!repairs.isDamaged(partition) && logs.failureOf(partition) != null) {
         logs.startNow(partition);
         views.forget(partition);
       }

@@ -1,13 +1,12 @@
 package io.tidemark.broker;
 
 import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
 import io.tidemark.replica.PartitionView;
-import java.util.List;
 
 /** An action that a {@code BrokerCore} requests; actions must be executed in order. */
 public sealed interface BrokerEffect {
@@ -44,9 +43,12 @@ public sealed interface BrokerEffect {
   /**
    * Does the next step in mending a log; {@code BrokerInput.Mended} has the result.
    *
-   * @param batches of the range that the last step lacked; empty when there are none
+   * @param supplied for the range that the last step lacked
+   * @param stopsReplica whether the replica must be stopped. If it still runs, it is told to stop,
+   *     and the result is {@code MendProgress.NeedsStop}
    */
-  record MendLog(PartitionId partition, List<RecordBatch> batches) implements OnLogs {}
+  record MendLog(PartitionId partition, SuppliedBatches supplied, boolean stopsReplica)
+      implements OnLogs {}
 
   /** Asks a broker for records that this broker's log has lost. */
   record FetchRange(PartitionId partition, Broker from, MissingRange range) implements OnLogs {}

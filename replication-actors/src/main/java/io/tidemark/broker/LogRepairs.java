@@ -123,7 +123,14 @@ final class LogRepairs {
 
   /** Returns whether the replica must not start now. */
   boolean holdsBack(PartitionId partition) {
-    return is(partition, it -> it.begun || it.stopped && it.attempts.isRunning());
+    return is(
+        partition,
+        it -> it.begun || it.attempts.stopsReplica() || it.stopped && it.attempts.isRunning());
+  }
+
+  /** Returns whether the replica must stop, so that its log can be mended. */
+  boolean stopsReplica(PartitionId partition) {
+    return is(partition, it -> it.attempts.stopsReplica());
   }
 
   /**
@@ -202,7 +209,11 @@ final class LogRepairs {
       return false;
     }
     String result;
-    if (step.progress() instanceof MendProgress.Impossible impossible) {
+    if (step.progress() instanceof MendProgress.NeedsStop) {
+      repair.stopped = true;
+      repair.tolerated = false;
+      result = "has lost compacted records. Its replica stops until the broker has mended it";
+    } else if (step.progress() instanceof MendProgress.Impossible impossible) {
       repair.replaceable = true;
       repair.tolerated = false;
       result = REPLACED.formatted(impossible.reason());

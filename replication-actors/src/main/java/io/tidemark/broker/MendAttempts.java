@@ -3,10 +3,10 @@ package io.tidemark.broker;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -56,6 +56,7 @@ final class MendAttempts {
   private boolean leaderCleanedSkipped;
   private boolean skipped;
   private boolean leaderLacksSkipped;
+  private boolean stopsReplica;
 
   MendAttempts(int self, PartitionId partition) {
     this.self = self;
@@ -64,6 +65,11 @@ final class MendAttempts {
 
   boolean isRunning() {
     return phase != Phase.PAUSED;
+  }
+
+  /** Returns whether this attempt, or else the next one, needs the log for itself. */
+  boolean stopsReplica() {
+    return stopsReplica;
   }
 
   /** Returns whether the last attempt has skipped a range. */
@@ -87,14 +93,14 @@ final class MendAttempts {
       leaderLacksSkipped = false;
       leaderCleanedSkipped = false;
       diskNanos = 0;
-      mend(List.of(), now, out);
+      mend(SuppliedBatches.NONE, now, out);
     }
   }
 
-  private void mend(List<RecordBatch> batches, long now, List<BrokerEffect> out) {
+  private void mend(SuppliedBatches batches, long now, List<BrokerEffect> out) {
     phase = Phase.AT_DISK;
     diskSince = now;
-    out.add(new BrokerEffect.MendLog(partition, batches));
+    out.add(new BrokerEffect.MendLog(partition, batches, stopsReplica));
   }
 
   /** Returns whether the attempt has ended. */
@@ -104,14 +110,22 @@ final class MendAttempts {
     }
     diskNanos += now - diskSince;
     if (progress instanceof MendProgress.Advanced) {
-      mend(List.of(), now, out);
+      mend(SuppliedBatches.NONE, now, out);
     } else if (progress instanceof MendProgress.Lacks lacks) {
       range = lacks.range();
       refusal = null;
       sources.clear();
       sources.addAll(sourcesIn(image));
       askNext(now, out);
+    } else if (progress instanceof MendProgress.Rejected) {
+      sources.removeFirst();
+      askNext(now, out);
+    } else if (progress instanceof MendProgress.NeedsStop) {
+      stopsReplica = true;
+      phase = Phase.PAUSED;
+      dueAt = now + FIRST_PAUSE_NANOS;
     } else {
+      stopsReplica = false;
       phase = Phase.PAUSED;
       pause = Math.min(Math.max(2 * pause, FIRST_PAUSE_NANOS), LAST_PAUSE_NANOS);
       dueAt = now + Math.max(pause, REST * diskNanos);
@@ -138,7 +152,7 @@ final class MendAttempts {
       skipped = true;
       leaderLacksSkipped |= refusal != null;
       leaderCleanedSkipped |= refusal != null && refusal.cleaned();
-      mend(List.of(), now, out);
+      mend(SuppliedBatches.NONE, now, out);
     } else {
       phase = Phase.FETCHING;
       dueAt = now + ANSWER_NANOS + pause;
@@ -151,7 +165,7 @@ final class MendAttempts {
     if (phase != Phase.FETCHING || answer.from() != range.from()) {
       return;
     }
-    List<RecordBatch> batches = range.batchesIn(answer.batches());
+    SuppliedBatches batches = range.batchesIn(answer.batches());
     if (!batches.isEmpty()) {
       lastSupplier = answer.brokerId();
       mend(batches, now, out);

@@ -249,6 +249,12 @@ public final class FollowerCore {
     }
   }
 
+  /** A repair can raise both offsets without a new pass. */
+  private static boolean hasRangeOf(FetchResponse.Cleaned cleaned, LogState log) {
+    return log.cleaning().highWatermark() == cleaned.highWatermark()
+        && log.cleaning().range().tombstonesRemovedBelow() == cleaned.tombstonesRemovedBelow();
+  }
+
   /**
    * Below its cleaned high watermark, the leader may have removed tombstones and markers that this
    * log lacks. So a log that ends there is dropped, and copies the whole result of one pass.
@@ -256,7 +262,7 @@ public final class FollowerCore {
   private boolean beginCopy(FetchResponse.Cleaned cleaned, Step step) {
     LogState log = writer.log();
     if (log.endOffset() >= cleaned.highWatermark()
-        || log.isHalfCopied() && copiedPass == cleaned.pass()) {
+        || log.isHalfCopied() && copiedPass == cleaned.pass() && hasRangeOf(cleaned, log)) {
       return false;
     }
     copiedPass = cleaned.pass();

@@ -8,6 +8,7 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
@@ -31,7 +32,8 @@ class LogRepairsTest {
   private static final PartitionId ID = new PartitionId(new UUID(7, 7), 0);
 
   private static final MissingRange RANGE = new MissingRange(5, 9, 3);
-  private static final BrokerEffect GO_ON = new BrokerEffect.MendLog(ID, List.of());
+  private static final BrokerEffect GO_ON =
+      new BrokerEffect.MendLog(ID, SuppliedBatches.NONE, false);
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
   private final LogRepairs repairs = new LogRepairs(SELF, List.of());
@@ -111,7 +113,8 @@ class LogRepairsTest {
     assertAsked(SELF);
 
     answer(OTHER, batch(5, 3));
-    assertEquals(batch(5, 3), ((BrokerEffect.MendLog) out.get(0)).batches().get(0).buffer());
+    assertEquals(
+        batch(5, 3), ((BrokerEffect.MendLog) out.get(0)).supplied().batches().get(0).buffer());
     answer(OTHER, batch(5, 3));
     assertEquals(List.of(), out);
 
@@ -132,6 +135,32 @@ class LogRepairsTest {
 
       assertAsked(SELF);
     }
+  }
+
+  @Test
+  void the_next_broker_is_asked_when_cleaned_batches_do_not_fit_the_log() {
+    repairs.found(ID);
+    attempt(0, new MendProgress.Lacks(RANGE));
+    answer(OTHER, batch(5, 3));
+
+    mended(0, new MendProgress.Rejected());
+
+    assertAsked(SELF);
+  }
+
+  @Test
+  void a_replica_stays_stopped_from_the_request_of_its_log_until_the_end_of_the_next_attempt() {
+    repairs.found(ID);
+    attempt(0, new MendProgress.NeedsStop());
+    assertTrue(repairs.holdsBack(ID));
+
+    out.clear();
+    repairs.step(image, MendAttempts.FIRST_PAUSE_NANOS, out);
+    assertEquals(List.of(new BrokerEffect.MendLog(ID, SuppliedBatches.NONE, true)), out);
+    assertTrue(repairs.holdsBack(ID));
+
+    mended(MendAttempts.FIRST_PAUSE_NANOS, new MendProgress.Failed("the disk is full"));
+    assertFalse(repairs.holdsBack(ID));
   }
 
   @Test

@@ -45,8 +45,8 @@ final class RepairShell {
     } else if (log == null) {
       return new MendProgress.Finished();
     }
-    if (!mend.batches().isEmpty()) {
-      if (lacked == null || !mend.batches().get(0).buffer().equals(lacked.bytes())) {
+    if (!mend.supplied().batches().isEmpty()) {
+      if (lacked == null || !mend.supplied().batches().get(0).buffer().equals(lacked.bytes())) {
         throw new Violation("log", node + " mends " + lacked + " with another batch");
       }
       log.mend(lacked);

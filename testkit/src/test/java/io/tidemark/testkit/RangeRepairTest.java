@@ -44,6 +44,10 @@ class RangeRepairTest {
   private static final int MIB = Integer.getInteger("tidemark.repair.mib", 16);
   private static final int RECORD_BYTES = 16 << 10;
   private static final int RECORDS = 200;
+
+  /** The key and value of records that give a cleaning pass something to remove. */
+  private static final int REPLACED = -1;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
@@ -63,8 +67,12 @@ class RangeRepairTest {
   private UUID topicId;
 
   private void create(String name, int records) {
+    create(name, records, Map.of());
+  }
+
+  private void create(String name, int records, Map<String, String> settings) {
     topic = name;
-    TIDEMARK.createTopic(topic, 1);
+    TIDEMARK.createTopic(topic, 1, settings);
     topicId = TestNodes.await(TIDEMARK.client().describeTopic(topic)).topicId();
     NODES.forEach(node -> directories.put(node, FlippedBit.directoryOf(TIDEMARK, node)));
     write(0, records);
@@ -80,7 +88,7 @@ class RangeRepairTest {
     for (int i = from; i < until; i += atOnce) {
       IntStream.range(i, Math.min(until, i + atOnce))
           .mapToObj(n -> ByteBuffer.allocate(RECORD_BYTES).putInt(0, n))
-          .map(value -> producer.send(new ProducerRecord<>(topic, 0, null, value)))
+          .map(value -> producer.send(new ProducerRecord<>(topic, 0, value.slice(0, 4), value)))
           .toList()
           .forEach(TestNodes::await);
     }
@@ -115,7 +123,7 @@ class RangeRepairTest {
 
   /** Reads all records from each replica, which finds the damage, until all are whole. */
   private void assertAllBecomeWhole(int records, List<Path> damaged) throws IOException {
-    int[][] next = new int[NODES.size() + 1][1];
+    int[][] next = new int[NODES.size() + 1][2];
     await()
         .atMost(TIMEOUT)
         .until(
@@ -133,6 +141,7 @@ class RangeRepairTest {
     }
   }
 
+  /** {@code next} has the next offset and the next value. */
   private boolean readsAll(int node, int[] next, int records) throws Exception {
     FetchResponse answer;
     do {
@@ -145,12 +154,15 @@ class RangeRepairTest {
               answered::complete);
       answer = answered.get(10, TimeUnit.SECONDS);
       for (RecordBatch batch : RecordBatches.list(answer.records())) {
-        batch
-            .records()
-            .forEach(it -> assertEquals(next[0]++, it.value().getInt(it.value().position())));
+        batch.records().stream()
+            .filter(it -> it.offset() >= next[0])
+            .map(it -> it.value().getInt(it.value().position()))
+            .filter(it -> it != REPLACED)
+            .forEach(it -> assertEquals(next[1]++, it));
+        next[0] = (int) batch.nextOffset();
       }
     } while (answer.records().hasRemaining());
-    return next[0] == records;
+    return next[1] == records;
   }
 
   private void assertNoLogWasReplaced() {
@@ -185,6 +197,28 @@ class RangeRepairTest {
 
     assertAllBecomeWhole(RECORDS, damaged);
     write(RECORDS, RECORDS + 10);
+  }
+
+  @Test
+  void three_replicas_that_are_damaged_in_the_results_of_different_passes_become_whole()
+      throws IOException {
+    create(
+        "compacted",
+        RECORDS,
+        Map.of("cleanup-policy", "compact", "min.cleanable.dirty.ratio", "1"));
+    write(REPLACED, 0);
+    write(REPLACED, 0);
+    TestNodes.await(TIDEMARK.client().admin().compact(topic));
+    write(REPLACED, 0);
+    TIDEMARK.stop(3);
+    TestNodes.await(TIDEMARK.client().admin().compact(topic));
+    TIDEMARK.restart(3);
+    TIDEMARK.awaitInSync(topic);
+
+    List<Path> damaged =
+        List.of(flip(segment(1, -4)), delete(segment(2, -7)), flip(segment(3, -10)));
+
+    assertAllBecomeWhole(RECORDS, damaged);
   }
 
   @Test

@@ -6,8 +6,8 @@ import io.tidemark.journal.files.DiskStep;
 import io.tidemark.journal.files.OpenFiles;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
 import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -69,10 +69,12 @@ final class ReplicaFiles implements LogDisk {
   }
 
   @Override
-  public CompletionStage<MendProgress> mend(PartitionId partition, List<RecordBatch> batches) {
+  public CompletionStage<MendProgress> mend(
+      PartitionId partition, SuppliedBatches batches, boolean isStopped) {
     CompletionStage<MendProgress> step =
         afterStep(partition)
-            .thenApplyAsync(none -> storage.mender().step(idOf(partition), batches), blocking);
+            .thenApplyAsync(
+                none -> storage.mender().step(idOf(partition), batches, isStopped), blocking);
     steps.put(partition, step);
     return step.whenComplete((progress, failure) -> steps.remove(partition, step));
   }

@@ -371,7 +371,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onFetchRange(BrokerMessage.FetchRange ask) {
-    MissingRange range = new MissingRange(ask.from(), ask.until(), ask.epoch());
+    MissingRange range = new MissingRange(ask.from(), ask.until(), ask.epoch(), ask.isCleaned());
     return run(new BrokerInput.RangeRequested(ask.partition(), ask.brokerId(), range));
   }
 

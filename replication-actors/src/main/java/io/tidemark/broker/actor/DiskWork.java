@@ -15,6 +15,7 @@ import io.tidemark.wire.ReplicaMessage;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
@@ -56,7 +57,7 @@ final class DiskWork {
     PartitionId partition = effect.partition();
     if (effect instanceof BrokerEffect.MendLog mend) {
       context.pipeToSelf(
-          disk.mend(partition, mend.batches()),
+          mend(mend),
           (progress, failure) ->
               new Ended(
                   effect,
@@ -69,7 +70,7 @@ final class DiskWork {
       brokers.tell(
           fetch.from().address(),
           new BrokerMessage.FetchRange(
-              partition, self, range.from(), range.until(), range.epoch()));
+              partition, self, range.from(), range.until(), range.epoch(), range.isCleaned()));
     } else if (effect instanceof BrokerEffect.SupplyRange supply) {
       supply(supply);
     } else if (effect instanceof BrokerEffect.QuarantineLog) {
@@ -85,6 +86,15 @@ final class DiskWork {
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
+  }
+
+  private CompletionStage<MendProgress> mend(BrokerEffect.MendLog mend) {
+    ActorRef<ReplicaMessage> replica = running.find(mend.partition());
+    if (mend.stopsReplica() && replica != null) {
+      replica.tell(new PartitionReplica.Stop());
+      return CompletableFuture.completedFuture(new MendProgress.NeedsStop());
+    }
+    return disk.mend(mend.partition(), mend.supplied(), mend.stopsReplica());
   }
 
   private void supply(BrokerEffect.SupplyRange supply) {

@@ -2,8 +2,8 @@ package io.tidemark.broker.actor;
 
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
+import io.tidemark.log.SuppliedBatches;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.record.RecordBatch;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -11,7 +11,8 @@ import java.util.function.BiConsumer;
 /** Works on the files of this node's replicas, on other threads than the caller's. */
 public interface LogDisk {
   /** See {@code BrokerEffect.MendLog}. Never fails. */
-  CompletionStage<MendProgress> mend(PartitionId partition, List<RecordBatch> batches);
+  CompletionStage<MendProgress> mend(
+      PartitionId partition, SuppliedBatches batches, boolean isStopped);
 
   /** Reads the first intact batches of a range, also from a quarantined log; may find none. */
   CompletionStage<byte[]> supply(PartitionId partition, MissingRange range, int maxBytes);
