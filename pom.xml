@@ -38,7 +38,7 @@
 
   <properties>
     <!-- The public API, without subpackages. The profile "javadoc", .ci/api and ApiTest read this list. -->
-    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.management</api.packages>
+    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.management</api.packages>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- For tests, which last seconds: the second compiler would take more time than it saves.

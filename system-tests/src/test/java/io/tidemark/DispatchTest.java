@@ -103,7 +103,7 @@ class DispatchTest {
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",
               "Accepted CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
-                  + " ListOffsetsResponse ProduceResponse ReadStreamResponse"),
+                  + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"),
           new Exemption(
               "QuorumRequests ControllerRequest",
               "the controller decides the others",
@@ -125,12 +125,21 @@ class DispatchTest {
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
               "Accepted CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
-                  + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse"),
+                  + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse SessionResponse"),
+          new Exemption(
+              "ReplicaCore ReplicaRequest",
+              "the leader gets the others, and all other roles refuse them",
+              "DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
+                  + " ListOffsetsRequest OffsetsForLeaderEpochRequest ProduceRequest WriteMarkerRequest"),
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
               "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets Leave ListGroups OfPrincipal"
                   + " DescribeProducers RemoveMember ReserveMemberId SyncGroup WriteMarker"),
+          new Exemption(
+              "StandbyLeader CoordinatorEffect",
+              "refused: its state machine does not cause them",
+              "Ask DeleteBefore Warn"),
           new Exemption(
               "TransactionActor TransactionEffect",
               "all results go to the caller",

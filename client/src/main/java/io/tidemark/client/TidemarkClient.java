@@ -10,7 +10,6 @@ import com.typesafe.config.Config;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.ProducerCoreSettings;
 import io.tidemark.client.internal.BufferMemory;
-import io.tidemark.client.internal.ClientPortTransport;
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.CommitterConfig;
 import io.tidemark.client.internal.ConsumerConfig;
@@ -83,13 +82,7 @@ public final class TidemarkClient {
    * @throws IllegalArgumentException when an address or a setting is wrong
    */
   public static TidemarkClient connect(ActorSystem<?> system, List<String> bootstrap) {
-    for (String address : bootstrap) {
-      if (!address.matches("[^@/]+:[0-9]{1,5}")) {
-        throw new IllegalArgumentException(
-            "invalid broker address '" + address + "'; allowed: host:port");
-      }
-    }
-    return new TidemarkClient(system, new ClusterNodes(new ClientPortTransport(system), bootstrap));
+    return new TidemarkClient(system, ClusterNodes.ofClientPorts(system, bootstrap));
   }
 
   /**

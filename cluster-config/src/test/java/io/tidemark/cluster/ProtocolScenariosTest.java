@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 /** docs/protocol.md and the tests agree on which scenarios there are. */
 class ProtocolScenariosTest {
-  private static final Pattern IN_DOCUMENT = Pattern.compile("(?m)^- \\*\\*([st]\\d\\d) ");
-  private static final Pattern IN_TEST = Pattern.compile("\\bvoid\\s+([st]\\d\\d)_\\w+\\(");
+  private static final Pattern IN_DOCUMENT = Pattern.compile("(?m)^- \\*\\*([stm]\\d\\d) ");
+  private static final Pattern IN_TEST = Pattern.compile("\\bvoid\\s+([stm]\\d\\d)_\\w+\\(");
 
   @Test
   void every_scenario_has_a_test_and_every_numbered_test_has_a_scenario() throws IOException {

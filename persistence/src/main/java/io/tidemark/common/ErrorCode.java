@@ -155,6 +155,12 @@ public enum ErrorCode {
    * written.
    */
   DISK_FULL(1002, true),
+  /** The leader has ended a client's session after a long silence. It runs no more commands. */
+  SESSION_ENDED(1010, false),
+  /** A handler or a serializer of the application has failed. The call has changed nothing. */
+  HANDLER_FAILED(1011, false),
+  /** The leader cannot apply or read a machine's records. The call has changed nothing. */
+  MACHINE_UNAVAILABLE(1012, false),
   /** The producer was closed, for example by a shutdown. Another producer can send the record. */
   PRODUCER_CLOSED(1003, false);
 

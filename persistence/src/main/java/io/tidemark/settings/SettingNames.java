@@ -32,7 +32,8 @@ public final class SettingNames {
               "tidemark\\.(journal\\.(\"[^\"]*\"|[^.\"]+)|journal-plugin)\\.",
               List.of("tidemark.journal.quorum.", "akka.persistence.journal-plugin-fallback.")),
           new Plugins(
-              "tidemark\\.(client-)?dispatcher\\.", List.of("akka.actor.default-dispatcher.")),
+              "tidemark\\.(client-|machine-)?dispatcher\\.",
+              List.of("akka.actor.default-dispatcher.")),
           new Plugins(
               "tidemark\\.(log-)?snapshot-store\\.",
               List.of(

@@ -98,9 +98,20 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param metadataOffset how much of the metadata log the broker has applied
    * @param wantShutdown whether it requests a controlled shutdown: it wants to hand over its
    *     leaderships
+   * @param loaded partitions whose hot standbys on this broker could lead at once
    */
-  record Heartbeat(int brokerId, long brokerEpoch, long metadataOffset, boolean wantShutdown)
+  record Heartbeat(
+      int brokerId,
+      long brokerEpoch,
+      long metadataOffset,
+      boolean wantShutdown,
+      @OptionalField List<PartitionId> loaded)
       implements ControllerRequest {
+    /** Of a broker without loaded standbys. */
+    public Heartbeat(int brokerId, long brokerEpoch, long metadataOffset, boolean wantShutdown) {
+      this(brokerId, brokerEpoch, metadataOffset, wantShutdown, List.of());
+    }
+
     @Override
     public Access access() {
       return Access.CLUSTER_ACTION;

@@ -9,6 +9,7 @@ public sealed interface ReplicaResponse extends Response
         DeleteRecordsResponse,
         FetchSnapshotResponse,
         TransactionResponse,
+        SessionResponse,
         CompactResponse,
         ReadStreamResponse,
         DescribeProducersResponse {}

@@ -18,11 +18,25 @@ public final class TopicName {
    */
   public static final Set<String> INTERNAL = Set.of(GROUPS, TRANSACTIONS);
 
+  /** Each type of machine has a topic, whose name is this and the type's name. */
+  public static final String MACHINES = "__machines.";
+
+  /** The topic of the replicated journal. */
+  public static final String JOURNAL = "__journal";
+
   private TopicName() {}
 
   /** Returns whether only coordinators write to the topic. */
   public static boolean isInternal(String name) {
-    return name != null && INTERNAL.contains(name);
+    return name != null && INTERNAL.contains(name) || hasStandbys(name);
+  }
+
+  /**
+   * Returns whether each replica of the topic has a hot standby. Such a topic is internal, but the
+   * nodes that host it create it, and it can be configured and deleted.
+   */
+  public static boolean hasStandbys(String name) {
+    return name != null && (name.startsWith(MACHINES) || name.startsWith(JOURNAL));
   }
 
   /**

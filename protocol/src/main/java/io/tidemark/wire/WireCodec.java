@@ -20,6 +20,8 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.record.NewerVersionException;
@@ -74,6 +76,10 @@ record WireCodec<T>(
           of('S', FetchSnapshotRequest.class, WireFormat::put, WireFormat::fetchSnapshotRequest),
           of('s', FetchSnapshotResponse.class, WireFormat::put, WireFormat::fetchSnapshotResponse)
               .with(FetchSnapshotResponse::bytes, FetchSnapshotResponse::withBytes),
+          of('C', SessionRequest.class, WireFormat::put, WireFormat::sessionRequest)
+              .with(SessionRequest::calls, SessionRequest::withCalls),
+          of('c', SessionResponse.class, WireFormat::put, WireFormat::sessionResponse)
+              .with(SessionResponse::replies, SessionResponse::withReplies),
           of('W', ReadStreamRequest.class, WireFormat::put, WireFormat::readStreamRequest),
           of('w', ReadStreamResponse.class, WireFormat::put, WireFormat::readStreamResponse)
               .with(it -> it.page().batch(), ReadStreamResponse::withBatch),

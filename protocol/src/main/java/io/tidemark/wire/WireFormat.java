@@ -22,6 +22,8 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.record.Fields;
 import io.tidemark.stream.StreamPage;
@@ -297,6 +299,32 @@ final class WireFormat {
 
   static CompactRequest compactRequest(ByteBuffer in) {
     return new CompactRequest(partition(in), in.getInt());
+  }
+
+  static void put(ByteBuffer out, SessionRequest r) {
+    put(out, r.partition());
+    out.put(r.kind().code()).putLong(r.session()).putLong(r.secret());
+    out.putLong(r.first()).putLong(r.position());
+  }
+
+  static SessionRequest sessionRequest(ByteBuffer in) {
+    return new SessionRequest(
+        partition(in),
+        SessionRequest.Kind.of(in.get()),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        NOTHING);
+  }
+
+  static void put(ByteBuffer out, SessionResponse r) {
+    put(out, r.error());
+    put(out.putLong(r.position()), r.message());
+  }
+
+  static SessionResponse sessionResponse(ByteBuffer in) {
+    return new SessionResponse(error(in), in.getLong(), text(in), NOTHING);
   }
 
   static void put(ByteBuffer out, CompactResponse r) {

@@ -130,6 +130,8 @@ public class BrokerCore {
       erased(erased.partition(), out);
     } else if (input instanceof BrokerInput.PeerDied died) {
       reportDead(died.brokerId(), died.incarnation(), now, out);
+    } else if (input instanceof BrokerInput.StandbysLoaded loaded) {
+      lifecycle.setLoaded(loaded.partitions());
     } else if (input instanceof BrokerInput.LeaveRequested) {
       leaves = true;
       lifecycle.leave(now);
@@ -231,7 +233,10 @@ public class BrokerCore {
 
   /** Creates an internal topic when a client first asks for it. */
   private void autoCreateTopic(String topic, long now, List<BrokerEffect> out) {
-    if (TopicName.isInternal(topic) && cluster.lacks(topic) && now >= createInternalAt) {
+    if (topic != null
+        && TopicName.INTERNAL.contains(topic)
+        && cluster.lacks(topic)
+        && now >= createInternalAt) {
       createInternalAt = now + CREATE_AGAIN_NANOS;
       link.ask(
           ControllerLink.NO_TOKEN,

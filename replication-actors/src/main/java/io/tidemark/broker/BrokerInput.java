@@ -8,6 +8,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.UUID;
 
 /** An input of a {@code BrokerCore}. */
@@ -92,4 +93,7 @@ public sealed interface BrokerInput {
 
   /** Expected every {@code BrokerCore.TICK_NANOS}. */
   record TimePassed() implements BrokerInput {}
+
+  /** All partitions whose hot standbys on this broker could lead at once. */
+  record StandbysLoaded(List<PartitionId> partitions) implements BrokerInput {}
 }

@@ -8,6 +8,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.PartitionId;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -21,6 +22,10 @@ import java.util.function.LongSupplier;
  */
 final class BrokerLifecycle {
   static final long HEARTBEAT_NANOS = 400_000_000;
+
+  /** So that a heartbeat fits into any frame. */
+  private static final int MAX_LOADED = 2_000;
+
   private static final long ANSWER_NANOS = 1_000_000_000;
   private static final long RETRY_NANOS = 100_000_000;
 
@@ -38,6 +43,7 @@ final class BrokerLifecycle {
   private boolean leaveRequested;
   private long requestId = -1;
   private boolean outstanding;
+  private List<PartitionId> loaded = List.of();
   private long dueAt;
 
   /**
@@ -65,7 +71,15 @@ final class BrokerLifecycle {
             phase == Phase.REGISTERING
                 ? registration
                 : new Heartbeat(
-                    registration.brokerId(), brokerEpoch, metadataOffset, phase == Phase.LEAVING)));
+                    registration.brokerId(),
+                    brokerEpoch,
+                    metadataOffset,
+                    phase == Phase.LEAVING,
+                    loaded)));
+  }
+
+  void setLoaded(Collection<PartitionId> standbys) {
+    loaded = standbys.stream().limit(MAX_LOADED).toList();
   }
 
   /**

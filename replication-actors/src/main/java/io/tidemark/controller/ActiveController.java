@@ -35,6 +35,7 @@ final class ActiveController {
   private final int epoch;
   private final BrokerSessions sessions;
   private final BrokerRegistration registration;
+  private final LoadedStandbys standbys = new LoadedStandbys();
   private final BrokerLiveness liveness;
   private final ProducerIdBlocks producerIds;
   private final PendingReplies pending;
@@ -57,7 +58,7 @@ final class ActiveController {
     sessions = new BrokerSessions(settings.sessionTimeout().toNanos());
     latest.brokers().keySet().forEach(id -> sessions.recordHeartbeat(id, nowNanos));
     registration = new BrokerRegistration(sessions);
-    liveness = new BrokerLiveness(sessions);
+    liveness = new BrokerLiveness(sessions, standbys);
     producerIds = new ProducerIdBlocks(latest.nextProducerId());
     pending = new PendingReplies(settings.maxPendingReplies());
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
@@ -75,10 +76,10 @@ final class ActiveController {
       effects.add(new Reply(requested.token(), overloaded()));
       return;
     }
-    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest);
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     ControllerResponse response = decide(requested, changes, nowNanos);
     if (requested.request().validateOnly()) {
-      changes = new MetadataBatchBuilder(latest);
+      changes = new MetadataBatchBuilder(latest, standbys);
     }
     if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
       unlimitedRetention.created(topic, changes.image(), effects);
@@ -98,8 +99,11 @@ final class ActiveController {
   }
 
   void tick(long nowNanos, List<ControllerEffect> effects) {
-    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest);
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     liveness.expire(changes, nowNanos);
+    standbys
+        .toMove(changes.image(), nowNanos)
+        .forEach(it -> changes.reelect(it, LeaderElection::preferFirst));
     uncleanElections.decide(changes, nowNanos, effects);
     balance.step(changes, nowNanos);
     append(changes, effects);

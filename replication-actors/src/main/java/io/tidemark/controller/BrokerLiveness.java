@@ -23,7 +23,10 @@ import java.util.Set;
 final class BrokerLiveness {
   private final BrokerSessions sessions;
 
-  BrokerLiveness(BrokerSessions sessions) {
+  private final LoadedStandbys standbys;
+
+  BrokerLiveness(BrokerSessions sessions, LoadedStandbys standbys) {
+    this.standbys = standbys;
     this.sessions = sessions;
   }
 
@@ -45,6 +48,7 @@ final class BrokerLiveness {
           request.brokerEpoch());
     }
     sessions.recordHeartbeat(id, nowNanos);
+    standbys.reported(id, request.loaded());
     if (request.wantShutdown() && !broker.shuttingDown()) {
       changes.add(new BrokerShuttingDown(id, broker.epoch()));
       changes.reelect(Set.of(id), (election, state) -> election.handOver(state, id));

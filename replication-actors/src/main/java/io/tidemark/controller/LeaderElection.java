@@ -22,14 +22,23 @@ import java.util.function.IntPredicate;
 public final class LeaderElection {
   private final Map<Integer, Broker> brokers;
   private final TopicConfig config;
+  private final IntPredicate isLoaded;
 
   /**
    * @param brokers the brokers after the change that caused the election; a broker whose replica of
    *     this partition is offline counts as fenced
    */
   public LeaderElection(Map<Integer, Broker> brokers, TopicConfig config) {
+    this(brokers, config, broker -> true);
+  }
+
+  /**
+   * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
+   */
+  LeaderElection(Map<Integer, Broker> brokers, TopicConfig config, IntPredicate isLoaded) {
     this.brokers = brokers;
     this.config = config;
+    this.isLoaded = isLoaded;
   }
 
   /**
@@ -124,13 +133,13 @@ public final class LeaderElection {
   }
 
   /**
-   * Moves the leadership to the first live ISR member in the order of the assignment, unless it
-   * already leads.
+   * Moves the leadership to the first live and loaded ISR member in the order of the assignment,
+   * unless it already leads.
    */
   Optional<PartitionState> preferFirst(PartitionState state) {
     Optional<Integer> first =
         state.replicas().stream()
-            .filter(id -> state.isr().contains(id) && eligible(id))
+            .filter(id -> state.isr().contains(id) && eligible(id) && isLoaded.test(id))
             .findFirst();
     return first
         .filter(id -> state.leader() != PartitionState.NO_LEADER && id != state.leader())
@@ -212,7 +221,9 @@ public final class LeaderElection {
     if (leads && eligible(present)) {
       return new Outcome(present, isr);
     }
-    Optional<Integer> next = isr.stream().filter(this::eligible).findFirst();
+    List<Integer> live = inOrder(isr, this::eligible);
+    Optional<Integer> next =
+        live.stream().filter(isLoaded::test).findFirst().or(() -> live.stream().findFirst());
     if (next.isPresent()) {
       return new Outcome(next.get(), isr);
     }

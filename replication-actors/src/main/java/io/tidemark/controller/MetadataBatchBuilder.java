@@ -8,6 +8,7 @@ import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
 
 /**
  * Builds one atomic batch of metadata records. Each record is applied immediately, so that later
@@ -22,10 +24,16 @@ import java.util.Set;
  */
 public final class MetadataBatchBuilder {
   private final List<MetadataRecord> records = new ArrayList<>();
+  private final LoadedStandbys standbys;
   private MetadataImage image;
 
   public MetadataBatchBuilder(MetadataImage latest) {
-    image = latest;
+    this(latest, new LoadedStandbys());
+  }
+
+  MetadataBatchBuilder(MetadataImage latest, LoadedStandbys standbys) {
+    this.image = latest;
+    this.standbys = standbys;
   }
 
   public MetadataImage image() {
@@ -89,11 +97,13 @@ public final class MetadataBatchBuilder {
   LeaderElection electionOf(PartitionId partition) {
     Topic topic = image.topicsById().get(partition.topicId());
     List<Integer> offline = image.partition(partition).offline();
+    IntPredicate isLoaded =
+        id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
     if (offline.isEmpty()) {
-      return new LeaderElection(image.brokers(), topic.config());
+      return new LeaderElection(image.brokers(), topic.config(), isLoaded);
     }
     Map<Integer, Broker> brokers = new HashMap<>(image.brokers());
     offline.forEach(id -> brokers.computeIfPresent(id, (same, it) -> it.asFenced(false)));
-    return new LeaderElection(brokers, topic.config());
+    return new LeaderElection(brokers, topic.config(), isLoaded);
   }
 }

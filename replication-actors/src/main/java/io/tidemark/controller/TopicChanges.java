@@ -56,6 +56,12 @@ final class TopicChanges {
 
   private static ControllerResponse extend(
       Topic topic, CreatePartitions request, MetadataBatchBuilder changes) {
+    if (TopicName.hasStandbys(topic.name())) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot get more partitions: their number decides where each state is",
+          topic.name());
+    }
     MetadataImage image = changes.image();
     int replicas = Assignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
     NewPartitions added =
@@ -84,6 +90,7 @@ final class TopicChanges {
     if (problem == null) {
       problem = TopicConfig.sizeProblemOf(request.set(), changes.image().maxBatchBytes());
     }
+    problem = problem == null ? StandbyTopics.problemOf(topic.name(), configs) : problem;
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
     }
@@ -115,7 +122,7 @@ final class TopicChanges {
     if (topic == null) {
       return unknown(name);
     }
-    return TopicName.isInternal(name)
+    return TopicName.INTERNAL.contains(name)
         ? refuse(
             ErrorCode.INVALID_TOPIC_EXCEPTION,
             "topic '%s' is internal; only its replicas can be changed",

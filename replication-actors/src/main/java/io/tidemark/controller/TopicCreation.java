@@ -66,7 +66,7 @@ public final class TopicCreation {
     if (problem != null) {
       return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", problem);
     }
-    if (TopicName.isInternal(name)) {
+    if (TopicName.INTERNAL.contains(name)) {
       return refuse(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "topic '%s' is internal: it is created automatically at its first use",
@@ -93,7 +93,9 @@ public final class TopicCreation {
       return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
     }
     Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
-    return refusal != null ? refusal : place(request, defaults, changes);
+    return refusal != null
+        ? refusal
+        : place(request, StandbyTopics.defaults(name, defaults), changes);
   }
 
   private static ControllerResponse place(
@@ -115,9 +117,11 @@ public final class TopicCreation {
           request.name());
     }
     String problem = TopicConfig.problemOf(request.configs());
-    if (problem == null && !TopicName.isInternal(request.name())) {
+    if (problem == null && !TopicName.INTERNAL.contains(request.name())) {
       problem = TopicConfig.sizeProblemOf(request.configs(), changes.image().maxBatchBytes());
     }
+    problem =
+        problem == null ? StandbyTopics.problemOf(request.name(), request.configs()) : problem;
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
     }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The requests that a broker's coordinators send. It finds their receivers, and gives each request
@@ -159,6 +160,26 @@ final class CoordinatorCalls {
 
   void failAll() {
     List.copyOf(calls.keySet()).forEach(this::fail);
+  }
+
+  /** Runs work on another thread. Its result comes back like an answer. */
+  @SuppressWarnings("unchecked")
+  <T> void offload(Supplier<T> work, Consumer<T> then) {
+    long id = nextRequestId++;
+    Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
+    calls.put(id, new Call(null, answer, null, NEVER, NEVER));
+    effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
+  }
+
+  private record Offloaded(Object result) implements Response {
+    @Override
+    public ErrorCode error() {
+      return ErrorCode.NONE;
+    }
+  }
+
+  void limitCompaction(PartitionId log, long offset) {
+    effects.add(new CoordinatorRuntimeEffect.LimitCompaction(log, offset));
   }
 
   /** The largest batch that a coordinator's log takes. */

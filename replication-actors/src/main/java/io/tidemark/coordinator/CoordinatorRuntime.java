@@ -9,7 +9,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /** The coordinators of all kinds on one broker, as a pure core. */
-public final class CoordinatorRuntime {
+public final class CoordinatorRuntime implements CoordinatorCore {
+  private static final int TICK_MS = 50;
+
   private final CoordinatorCalls calls;
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
@@ -28,12 +30,7 @@ public final class CoordinatorRuntime {
     kinds.forEach(kind -> sets.add(new CoordinatorSet<>(kind, calls)));
   }
 
-  /**
-   * Sets the time of the next input.
-   *
-   * @param now monotonic time in nanoseconds
-   * @param wallClockMs ms since the epoch
-   */
+  @Override
   public CoordinatorRuntime at(long now, long wallClockMs) {
     calls.now = now;
     calls.wallClockMs = wallClockMs;
@@ -44,6 +41,7 @@ public final class CoordinatorRuntime {
    * Ignores older metadata, which a restarted quorum member replays. Newer topics would look
    * deleted in it.
    */
+  @Override
   public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
     MetadataImage before = calls.image;
     if (image.nextOffset() >= before.nextOffset()) {
@@ -61,6 +59,7 @@ public final class CoordinatorRuntime {
    * @param answer gets exactly one answer
    * @throws IllegalArgumentException when no kind takes the request
    */
+  @Override
   public List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer) {
     for (CoordinatorSet<?, ?, ?> set : sets) {
       if (set.offer(request, answer)) {
@@ -74,16 +73,22 @@ public final class CoordinatorRuntime {
     return calls.takeEffects();
   }
 
+  @Override
   public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
     calls.answered(requestId, response);
     return calls.takeEffects();
   }
 
-  /** Call it every 50 ms, unless the core is idle. */
+  @Override
   public List<CoordinatorRuntimeEffect> timePassed() {
     calls.failLostCalls();
     sets.forEach(CoordinatorSet::timePassed);
     return calls.takeEffects();
+  }
+
+  @Override
+  public int tickMs() {
+    return isIdle() ? 0 : TICK_MS;
   }
 
   public boolean isIdle() {
@@ -91,6 +96,7 @@ public final class CoordinatorRuntime {
   }
 
   /** Refuses the requests that wait for this broker's coordinators, or for others through it. */
+  @Override
   public void stop() {
     sets.forEach(CoordinatorSet::stop);
     calls.failAll();

@@ -3,6 +3,8 @@ package io.tidemark.coordinator;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Response;
+import java.util.function.Supplier;
 
 /** An action that {@code CoordinatorRuntime} requests. */
 public sealed interface CoordinatorRuntimeEffect {
@@ -18,6 +20,12 @@ public sealed interface CoordinatorRuntimeEffect {
 
   record AskController(long requestId, ControllerRequest request)
       implements CoordinatorRuntimeEffect {}
+
+  /** Runs work on a thread that may block, and reports its result as the request's answer. */
+  record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
+
+  /** The cleaner of this broker's replica must keep all records from this offset on. */
+  record LimitCompaction(PartitionId partition, long offset) implements CoordinatorRuntimeEffect {}
 
   /** A line for the log. */
   record Report(boolean warning, String message) implements CoordinatorRuntimeEffect {}

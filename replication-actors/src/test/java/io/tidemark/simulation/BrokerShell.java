@@ -52,6 +52,8 @@ final class BrokerShell {
   /** Null in profiles without coordinators. */
   final CoordinatorRuntimeShell coordinators;
 
+  private final Map<PartitionId, StandbyShell> standbys = new LinkedHashMap<>();
+  private long standbysOffset;
   private int controller = -1;
   private long nextToken;
   private final Deque<Runnable> viewsInFlight = new ArrayDeque<>();
@@ -151,6 +153,32 @@ final class BrokerShell {
     if (coordinators != null) {
       coordinators.imageChanged(newer);
     }
+    if (sim.profile.hasMachines() && newer.nextOffset() >= standbysOffset) {
+      hostStandbys(newer);
+    }
+  }
+
+  private void hostStandbys(MetadataImage image) {
+    standbysOffset = image.nextOffset();
+    for (PartitionId id : image.partitionsOf(MachineWatch.TOPIC)) {
+      if (image.partition(id).replicas().contains(node.id)) {
+        standbys.computeIfAbsent(id, it -> new StandbyShell(this, it)).runtime.imageChanged(image);
+      } else if (standbys.containsKey(id)) {
+        standbys.remove(id).runtime.stop();
+        reportStandbys();
+      }
+    }
+  }
+
+  /** Null when this broker has none for the partition. */
+  StandbyShell standby(PartitionId partition) {
+    return standbys.get(partition);
+  }
+
+  void reportStandbys() {
+    give(
+        new BrokerInput.StandbysLoaded(
+            standbys.keySet().stream().filter(it -> standbys.get(it).isLoaded()).toList()));
   }
 
   void controllerMoved(int leader) {

@@ -39,7 +39,7 @@ final class Clients {
     this.receipts = new ResponseChecker(sim);
     for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
       topics.put(topic.name(), random.uuid());
-      if (sim.profile.hasCoordinators()) {
+      if (sim.profile.hasCoordinators() || sim.profile.hasMachines()) {
         continue;
       }
       int writers = 1 + random.below(2);
@@ -87,13 +87,15 @@ final class Clients {
       createInternal(TopicName.GROUPS);
       createInternal(TopicName.TRANSACTIONS);
     }
-    if (sim.profile.compacts()) {
+    if (sim.profile.compacts() && !sim.profile.isScripted()) {
       sim.compaction.requestPasses();
     }
     if (sim.profile.hasCopiers()) {
       new Copier(this, "a").start();
       new Copier(this, "b").start();
       new CommittedReader(this).read();
+    } else if (sim.profile == Profile.MACHINES) {
+      sim.machines.start(random);
     } else if (sim.profile.odd) {
       new RogueClient(this).start();
     }

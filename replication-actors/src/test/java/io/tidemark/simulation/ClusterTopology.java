@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.quorum.QuorumSettings;
 import io.tidemark.replication.ReplicaSettings;
 import java.time.Duration;
@@ -68,23 +69,27 @@ record ClusterTopology(
               "2048",
               TopicConfig.RETENTION_TIME,
               retentionTime));
+      if (TopicName.hasStandbys(name)) {
+        all.remove(TopicConfig.MAX_MESSAGE_BYTES);
+      }
       return all;
     }
   }
 
   static ClusterTopology of(Profile profile, SeededRandom random) {
     int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
-    nodes = profile == Profile.SCRIPTED ? 3 : nodes;
+    nodes = profile.isScripted() ? 3 : nodes;
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
     List<TopicSpec> topics = new ArrayList<>();
-    int count = profile.hasCoordinators() ? 1 : 1 + random.below(2);
+    int count = profile.hasCoordinators() || profile.hasMachines() ? 1 : 1 + random.below(2);
     for (int i = 0; i < count; i++) {
       topics.add(topic("topic" + i, profile, nodes, random));
     }
     boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
     long lagMs = 200 + random.below(400);
-    int pendingBytes = !profile.hasCoordinators() && random.happens(0.2) ? 500 : 1 << 20;
+    int pendingBytes =
+        !profile.hasCoordinators() && !profile.hasMachines() && random.happens(0.2) ? 500 : 1 << 20;
     return new ClusterTopology(
         nodes,
         voters,
@@ -112,6 +117,17 @@ record ClusterTopology(
   private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom random) {
     if (profile == Profile.SCRIPTED) {
       return new TopicSpec(name, 3, 3, 2, false, "unlimited");
+    }
+    if (profile.hasMachines()) {
+      int partitions = profile.isScripted() || random.happens(0.7) ? 1 : 2;
+      return new TopicSpec(
+          MachineWatch.TOPIC,
+          partitions,
+          3,
+          2,
+          false,
+          "unlimited",
+          Map.of(TopicConfig.DELETE_RETENTION, "0"));
     }
     int replicas = random.happens(0.15) ? 2 : Math.min(nodes, 3 + random.below(5) / 4);
     boolean unclean = profile.odd && random.happens(profile.compacts() ? 0.4 : 0.25);

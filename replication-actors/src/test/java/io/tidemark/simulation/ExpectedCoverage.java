@@ -51,6 +51,12 @@ final class ExpectedCoverage {
           + " cleaned-log-dropped pass-truncated compact-NONE fault-leader-fails-during-copy"
           + " fault-cleaned-log-diverges";
 
+  private static final String MACHINES =
+      "sweep-finished tombstones-removed copy-begun standby-reloaded machine-evicted"
+          + " machine-COMMANDS-replied machine-COMMANDS-HANDLER_FAILED machine-READ-replied"
+          + " machine-READ_LOCAL-replied machine-WATCH-replied"
+          + " machine-COMMANDS-unknown-SESSION_ENDED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
+
   private ExpectedCoverage() {}
 
   static List<String> of(Profile profile) {
@@ -65,7 +71,9 @@ final class ExpectedCoverage {
         names.addAll(List.of(line.split(" ")));
       }
     }
-    if (profile.compacts()) {
+    if (profile.hasMachines()) {
+      names.addAll(List.of(MACHINES.split(" ")));
+    } else if (profile.compacts()) {
       names.addAll(List.of(COMPACTION.split(" ")));
     }
     return names;

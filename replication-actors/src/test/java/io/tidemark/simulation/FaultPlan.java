@@ -111,7 +111,7 @@ final class FaultPlan {
     if (profile == Profile.LEASES) {
       return random.oneOf(SILENCE);
     }
-    if (profile.compacts() && random.happens(0.2)) {
+    if (profile.compacts() && !profile.hasMachines() && random.happens(0.2)) {
       return random.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
     }
     if (profile.odd && random.happens(0.2)) {

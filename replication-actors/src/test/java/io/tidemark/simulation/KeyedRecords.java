@@ -56,7 +56,7 @@ final class KeyedRecords {
   static List<Long> live(List<RecordBatch> batches, long start) {
     List<Long> live = new ArrayList<>();
     Map<Long, Boolean> commits = new HashMap<>();
-    long[] replacedBelow = new long[KEYS];
+    Map<ByteBuffer, Long> replacedBelow = new HashMap<>();
     for (int i = batches.size() - 1; i >= 0; i--) {
       RecordBatch batch = batches.get(i);
       if (batch.isControl()) {
@@ -73,18 +73,20 @@ final class KeyedRecords {
     return live;
   }
 
-  private static boolean isLive(Record record, long[] replacedBelow) {
+  private static boolean isLive(Record record, Map<ByteBuffer, Long> replacedBelow) {
     if (record.key() == null) {
       return true;
     }
-    int key = record.key().get(record.key().position());
-    boolean live = record.offset() >= replacedBelow[key] && record.value() != null;
+    boolean live =
+        record.offset() >= replacedBelow.getOrDefault(record.key(), 0L) && record.value() != null;
     long replaces = record.offset();
-    if (record.value() != null && !record.headers().isEmpty()) {
-      ByteBuffer keepFrom = record.headers().get(0).value();
-      replaces = keepFrom == null ? 0 : Math.min(replaces, keepFrom.getLong(keepFrom.position()));
+    for (Header header : record.headers()) {
+      if (header.key().equals(KeepFrom.NAME)) {
+        ByteBuffer keepFrom = header.value();
+        replaces = keepFrom == null ? 0 : Math.min(replaces, keepFrom.getLong(keepFrom.position()));
+      }
     }
-    replacedBelow[key] = Math.max(replacedBelow[key], replaces);
+    replacedBelow.merge(record.key(), replaces, Math::max);
     return live;
   }
 }

@@ -59,7 +59,7 @@ final class Liveness {
         return producer + " has not written all";
       }
     }
-    return sim.transactions.missing();
+    return sim.profile.hasMachines() ? sim.machines.missing() : sim.transactions.missing();
   }
 
   private String missingOf(PartitionId id, PartitionState state, MetadataImage image) {

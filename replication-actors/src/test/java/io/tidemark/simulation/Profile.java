@@ -14,6 +14,10 @@ enum Profile {
   COMPACTION(2_500, 14, 0.01, 0.02, 0.01, 5, true, true),
   /** Transactions that write to a compacted topic. */
   COMPACTED_TRANSACTIONS(3_500, 10, 0.005, 0.02, 0.005, 5, true, true),
+  /** The hostile world, with replicated state machines and their callers. */
+  MACHINES(7_000, 12, 0.005, 0.02, 0.005, 5, true, true),
+  /** Three nodes with machines, without faults and callers: a test says what happens. */
+  SCRIPTED_MACHINES(0, 0, 0, 0, 0, 0, false, false),
   /** Three nodes with coordinators, without faults and clients: a test says what happens. */
   SCRIPTED(0, 0, 0, 0, 0, 0, false, false);
 
@@ -64,7 +68,15 @@ enum Profile {
     return this == TRANSACTIONS || this == COMPACTED_TRANSACTIONS;
   }
 
+  boolean isScripted() {
+    return steps == 0;
+  }
+
+  boolean hasMachines() {
+    return this == MACHINES || this == SCRIPTED_MACHINES;
+  }
+
   boolean compacts() {
-    return this == COMPACTION || this == COMPACTED_TRANSACTIONS;
+    return hasMachines() || this == COMPACTION || this == COMPACTED_TRANSACTIONS;
   }
 }

@@ -7,14 +7,19 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.simulation.Scheduler.Kind;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -129,6 +134,15 @@ final class ReplicaShell {
 
   /** A request; its answer goes to {@code requester}. */
   void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    if (request instanceof SessionRequest call) {
+      StandbyShell standby = broker.standby(call.partition());
+      if (standby == null) {
+        requester.accept(call.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "no standby"));
+      } else {
+        sim.rules.session(standby, call, it -> requester.accept((ReplicaResponse) it));
+      }
+      return;
+    }
     long token = pendingRequests.remember(requester);
     give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
   }
@@ -166,6 +180,8 @@ final class ReplicaShell {
       answer(answer.token(), answer.response());
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
       answer(find.token(), found(find));
+    } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
+      answer(walk.token(), walked(walk));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       broker.proposeIsr(this, propose);
     } else if (effect instanceof ReplicaEffect.Forward forward) {
@@ -193,6 +209,20 @@ final class ReplicaShell {
     ReplicaInput answer = new ReplicaInput.Answered(verify.requestId(), response);
     if (!sim.network.holds(answer, () -> give(answer))) {
       node.after(1, Kind.LOCAL, response, () -> give(answer));
+    }
+  }
+
+  private ReadStreamResponse walked(ReplicaEffect.WalkAndAnswer walk) {
+    try {
+      return ReadStreamResponse.of(
+          walk.walk()
+              .read(
+                  offset ->
+                      RecordBatches.list(log.read(offset, walk.committed(), 1)).stream()
+                          .findFirst()
+                          .orElse(null)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

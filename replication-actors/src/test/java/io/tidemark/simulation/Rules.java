@@ -3,6 +3,8 @@ package io.tidemark.simulation;
 import io.tidemark.broker.BrokerCore;
 import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.ReplicatedState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.BatchSource;
@@ -10,8 +12,10 @@ import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
@@ -92,6 +96,30 @@ class Rules {
 
   ControllerRequest controllerRequest(QuorumShell controller, ControllerRequest request) {
     return request;
+  }
+
+  /** Sends a standby's request on. */
+  @FunctionalInterface
+  interface Next {
+    void send(ReplicaRequest<?> request, Consumer<Response> answer);
+  }
+
+  void standbyAsks(
+      StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
+    next.send(request, answer);
+  }
+
+  void session(StandbyShell standby, SessionRequest request, Consumer<Response> answer) {
+    standby.runtime.ask(request, answer);
+  }
+
+  ReplicatedState state(ReplicatedState state) {
+    return state;
+  }
+
+  /** Whether a caller of machines makes a call again that has failed with this error. */
+  boolean repeatsAfter(ErrorCode error) {
+    return false;
   }
 
   void coordinate(

@@ -45,6 +45,7 @@ final class Simulation {
 
   final TransactionWatch transactions = new TransactionWatch(this);
   final CompactionWatch compaction = new CompactionWatch(this);
+  final MachineWatch machines = new MachineWatch(this);
 
   /**
    * What one simulation is made from.
@@ -165,6 +166,7 @@ final class Simulation {
     invariants.atRest();
     clients.checkReceipts();
     transactions.atRest();
+    machines.atRest();
     compaction.comesToRest();
   }
 

@@ -47,6 +47,7 @@ class SimulationTest {
             Profile.CRASHY,
             Profile.LEASES,
             Profile.TRANSACTIONS,
+            Profile.MACHINES,
             Profile.COMPACTION,
             Profile.COMPACTED_TRANSACTIONS)
         .map(
@@ -63,7 +64,7 @@ class SimulationTest {
   @TestFactory
   Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
     return Arrays.stream(Mutant.values())
-        .filter(mutant -> mutant != Mutant.NONE && mutant.profile != Profile.SCRIPTED)
+        .filter(mutant -> mutant != Mutant.NONE && !mutant.profile.isScripted())
         .map(
             mutant ->
                 DynamicTest.dynamicTest(

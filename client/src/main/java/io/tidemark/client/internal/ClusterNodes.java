@@ -55,6 +55,21 @@ public final class ClusterNodes {
     this.bootstrap = List.copyOf(bootstrap);
   }
 
+  /**
+   * For a client outside of the cluster.
+   *
+   * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
+   */
+  public static ClusterNodes ofClientPorts(ActorSystem<?> system, List<String> bootstrap) {
+    for (String address : bootstrap) {
+      if (!address.matches("[^@/]+:[0-9]{1,5}")) {
+        throw new IllegalArgumentException(
+            "invalid broker address '" + address + "'; allowed: host:port");
+      }
+    }
+    return new ClusterNodes(new ClientPortTransport(system), bootstrap);
+  }
+
   /** Sends to one of the known brokers, in turn. */
   public void sendToAny(BrokerMessage message) {
     tell(nextAddress(), message);

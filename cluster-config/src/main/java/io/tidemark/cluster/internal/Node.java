@@ -65,6 +65,7 @@ public final class Node implements Extension {
   private final ActorRef<NodeActor.Command> actor;
   private final TidemarkClient client;
   private final BrokerApi broker;
+  private final Standbys standbys;
   private final FailoverLog failovers = new FailoverLog();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
@@ -121,6 +122,17 @@ public final class Node implements Extension {
             replicas.running(),
             view::image,
             gate);
+    this.standbys =
+        new Standbys(
+            system,
+            new Standbys.Parts(
+                settings.brokerId(),
+                settings.voters().size(),
+                address,
+                client,
+                replicas.running(),
+                new PeerLookup(new BrokerActors(system), view::image)));
+    view.observe(standbys);
     // Until it has registered, this node may have no ACLs, or old ones.
     clientPorts.serve(
         settings.brokerId(),
@@ -151,6 +163,11 @@ public final class Node implements Extension {
   /** This node's broker, for modules that bring other protocols, or management. */
   public BrokerApi broker() {
     return broker;
+  }
+
+  /** The replicated states that this node hosts, and its clients of them. */
+  public Standbys standbys() {
+    return standbys;
   }
 
   /** The actor system in which this node runs. */

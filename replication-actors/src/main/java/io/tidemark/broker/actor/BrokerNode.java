@@ -15,6 +15,7 @@ import io.tidemark.broker.CoordinatorKinds;
 import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.controller.actor.ControllerReplica.VotersKnown;
+import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.log.MissingRange;
@@ -177,10 +178,11 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
             CoordinatorRuntimeActor.create(
                 new CoordinatorRuntimeActor.Setup(
                     self,
-                    CoordinatorKinds.all(setup.groups()),
+                    id -> new CoordinatorRuntime(self, CoordinatorKinds.all(setup.groups()), id),
                     (request, answer) -> running.ask(request, true, answer::accept),
                     setup.locator(),
-                    (request, answer) -> broker.tell(new Control(request, answer::accept)))),
+                    (request, answer) -> broker.tell(new Control(request, answer::accept)),
+                    running::limitCompaction)),
             "coordinators");
     timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));
   }
@@ -367,6 +369,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     if (disk.isFull()) {
       run(new BrokerInput.DiskFull());
     }
+    running.takeLoaded().ifPresent(it -> run(new BrokerInput.StandbysLoaded(it)));
     return run(new BrokerInput.TimePassed());
   }
 

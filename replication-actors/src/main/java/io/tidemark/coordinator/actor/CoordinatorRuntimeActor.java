@@ -3,6 +3,7 @@ package io.tidemark.coordinator.actor;
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.PreRestart;
 import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -10,11 +11,12 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.coordinator.CoordinatorKind;
+import io.tidemark.coordinator.CoordinatorCore;
 import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
@@ -22,12 +24,15 @@ import io.tidemark.replica.actor.PeerLocator;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
- * The actor that runs {@link CoordinatorRuntime}. After a failure it restarts, and reads the state
+ * The actor that runs a {@link CoordinatorCore}. After a failure it restarts, and reads the state
  * from the logs.
  */
 public final class CoordinatorRuntimeActor
@@ -39,38 +44,50 @@ public final class CoordinatorRuntimeActor
   /** See {@link CoordinatorRuntime#asked}. */
   public record Asked(Request<?> request, Consumer<Response> answer) implements Command {}
 
+  /** Requests wait in a queue of their own; {@code next} returns null after the last one. */
+  record Drain(Supplier<Asked> next) implements Command, DeadLetterSuppression {}
+
+  /** Refuses the requests that wait, and stops the actor. */
+  public record Stop() implements Command {}
+
   /**
    * @param self the broker's ID
+   * @param core creates the core from its first request ID
    * @param replicas asks a replica of this broker with an internal request; always answers
    * @param locator finds the replicas of other brokers
+   * @param compactionLimits passes a limit to a replica of this broker
    */
   public record Setup(
       int self,
-      List<CoordinatorKind<?, ?, ?>> kinds,
+      LongFunction<CoordinatorCore> core,
       BiConsumer<ReplicaRequest<?>, Consumer<Response>> replicas,
       PeerLocator locator,
-      BiConsumer<ControllerRequest, Consumer<Response>> controller) {}
+      BiConsumer<ControllerRequest, Consumer<Response>> controller,
+      BiConsumer<PartitionId, Long> compactionLimits) {}
 
   private record Answered(long requestId, Response response)
       implements Command, DeadLetterSuppression {}
 
   private record Located(ReplicaMessage.Located located) implements Command {}
 
+  private record Failed(Throwable cause) implements Command {}
+
   private record Tick() implements Command {}
 
-  private static final Duration TICK = Duration.ofMillis(50);
+  private static final Duration RESTART = Duration.ofMillis(50);
   private static final long ORIGIN = System.nanoTime();
 
   private final TimerScheduler<Command> timers;
   private final Setup setup;
-  private final CoordinatorRuntime core;
+  private final CoordinatorCore core;
   private final RemoteLeaders leaders;
   private final ActorRef<ReplicaMessage.Reply> replies;
 
   /** Survives a restart of the actor, because it is not sent again. */
   private final AtomicReference<MetadataImage> image;
 
-  private boolean ticking;
+  /** The delay of the scheduled tick; 0 for none. */
+  private int tickMs;
 
   private CoordinatorRuntimeActor(
       ActorContext<Command> context,
@@ -83,7 +100,7 @@ public final class CoordinatorRuntimeActor
     this.setup = setup;
     this.image = image;
     // Answers from before a restart must not match a new request.
-    this.core = new CoordinatorRuntime(setup.self(), setup.kinds(), System.nanoTime() - ORIGIN);
+    this.core = setup.core().apply(System.nanoTime() - ORIGIN);
     this.leaders =
         new RemoteLeaders(
             setup.locator(),
@@ -102,7 +119,7 @@ public final class CoordinatorRuntimeActor
                 context ->
                     Behaviors.withTimers(
                         timers -> new CoordinatorRuntimeActor(context, timers, setup, image))))
-        .onFailure(SupervisorStrategy.restartWithBackoff(TICK, Duration.ofSeconds(10), 0.1));
+        .onFailure(SupervisorStrategy.restartWithBackoff(RESTART, Duration.ofSeconds(10), 0.1));
   }
 
   @Override
@@ -110,6 +127,9 @@ public final class CoordinatorRuntimeActor
     return newReceiveBuilder()
         .onMessage(Answered.class, it -> perform(core().answered(it.requestId(), it.response())))
         .onMessage(Asked.class, it -> perform(core().asked(it.request(), it.answer())))
+        .onMessage(Drain.class, this::onDrain)
+        .onMessage(Stop.class, this::onStop)
+        .onMessage(Failed.class, this::onFailed)
         .onMessage(Tick.class, this::onTick)
         .onMessage(ImageChanged.class, this::onImageChanged)
         .onMessage(Located.class, this::onLocated)
@@ -135,20 +155,39 @@ public final class CoordinatorRuntimeActor
     return this;
   }
 
+  private Behavior<Command> onDrain(Drain drain) {
+    // Also those whose own message was dropped during a restart.
+    for (Asked it = drain.next().get(); it != null; it = drain.next().get()) {
+      perform(core().asked(it.request(), it.answer()));
+    }
+    return this;
+  }
+
+  private Behavior<Command> onStop(Stop stop) {
+    core.stop();
+    return Behaviors.stopped();
+  }
+
+  private Behavior<Command> onFailed(Failed failed) {
+    throw new IllegalStateException(
+        "a coordinator's work on another thread failed", failed.cause());
+  }
+
   private Behavior<Command> onTick(Tick tick) {
-    ticking = false;
+    tickMs = 0;
     return perform(core().timePassed());
   }
 
-  private CoordinatorRuntime core() {
+  private CoordinatorCore core() {
     return core.at(System.nanoTime() - ORIGIN, System.currentTimeMillis());
   }
 
   private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {
     effects.forEach(this::perform);
-    if (!ticking && !core.isIdle()) {
-      ticking = true;
-      timers.startSingleTimer(new Tick(), TICK);
+    int wanted = core.tickMs();
+    if (wanted > 0 && (tickMs == 0 || wanted < tickMs)) {
+      tickMs = wanted;
+      timers.startSingleTimer(new Tick(), Duration.ofMillis(wanted));
     }
     return this;
   }
@@ -163,6 +202,16 @@ public final class CoordinatorRuntimeActor
       leaders.forget(forget.broker(), forget.partition());
     } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
       setup.controller().accept(ask.request(), answerTo(ask.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
+      setup.compactionLimits().accept(limit.partition(), limit.offset());
+    } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
+      getContext()
+          .pipeToSelf(
+              CompletableFuture.supplyAsync(
+                  offload.work(),
+                  getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking())),
+              (done, failure) ->
+                  failure == null ? new Answered(offload.requestId(), done) : new Failed(failure));
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
       if (report.warning()) {
         getContext().getLog().warn(report.message());

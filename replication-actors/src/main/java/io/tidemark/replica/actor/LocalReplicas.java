@@ -8,15 +8,22 @@ import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.replica.ProduceCheck;
+import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaStatus;
 import io.tidemark.replica.TopicRules;
 import io.tidemark.wire.ReplicaMessage;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -43,6 +50,9 @@ public final class LocalReplicas {
       return new Request(request, internal, response -> answer.accept((A) response));
     }
   }
+
+  /** See {@link ReplicaInput.LimitCompaction}. A replica that restarts needs it again. */
+  record LimitCompaction(long offset) implements ReplicaMessage.Local {}
 
   private static final String STOPPED =
       "the replica has stopped; it is unknown whether the record was written";
@@ -74,6 +84,56 @@ public final class LocalReplicas {
   }
 
   private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+
+  private final Map<PartitionId, BiConsumer<SessionRequest, Consumer<Response>>> standbys =
+      new ConcurrentHashMap<>();
+
+  private final Set<PartitionId> loaded = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean loadedChanged = new AtomicBoolean();
+
+  /** From now on, the partition's replica passes session requests to this standby. */
+  public void attach(
+      PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
+    standbys.put(partition, standby);
+  }
+
+  public void detach(PartitionId partition) {
+    standbys.remove(partition);
+    setLoaded(partition, false);
+  }
+
+  /** Sets whether the partition's standby could lead at once. */
+  public void setLoaded(PartitionId partition, boolean isLoaded) {
+    if (isLoaded && standbys.containsKey(partition)
+        ? loaded.add(partition)
+        : loaded.remove(partition)) {
+      loadedChanged.set(true);
+    }
+  }
+
+  /** The partitions with loaded standbys, if they have changed since the last call. */
+  public Optional<List<PartitionId>> takeLoaded() {
+    return loadedChanged.getAndSet(false) ? Optional.of(List.copyOf(loaded)) : Optional.empty();
+  }
+
+  void askStandby(SessionRequest request, Consumer<Response> answer) {
+    BiConsumer<SessionRequest, Consumer<Response>> standby = standbys.get(request.partition());
+    if (standby == null) {
+      String reason = "the node of this replica has not started this type; call init on each node";
+      answer.accept(request.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
+    } else {
+      standby.accept(request, answer);
+    }
+  }
+
+  /** Has no effect unless the replica runs. */
+  public void limitCompaction(PartitionId partition, long offset) {
+    ActorRef<ReplicaMessage> replica = find(partition);
+    if (replica != null) {
+      replica.tell(new LimitCompaction(offset));
+    }
+  }
 
   /** Returns where the replica publishes its offsets. */
   ReplicaOffsets enter(PartitionId partition, ActorRef<ReplicaMessage> replica) {

@@ -25,6 +25,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.replica.DelayedWakeUps;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PendingRequests;
@@ -69,9 +70,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    */
   public record AwaitRecords(long beyond, IsolationLevel isolation, DelayedWakeUps.WakeUp ready)
       implements ReplicaMessage.Local {}
-
-  /** See {@link ReplicaInput.LimitCompaction}. A replica that restarts needs it again. */
-  public record LimitCompaction(long offset) implements ReplicaMessage.Local {}
 
   /** Stops the replica normally. */
   public record Stop() implements ReplicaMessage.Local {}
@@ -192,7 +190,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(CheckRetention.class, this::onCheckRetention)
         .onMessage(CheckCompaction.class, this::onCheckCompaction)
         .onMessage(CleanerStepped.class, this::onCleanerStepped)
-        .onMessage(LimitCompaction.class, it -> run(new ReplicaInput.LimitCompaction(it.offset())))
+        .onMessage(
+            LocalReplicas.LimitCompaction.class,
+            it -> run(new ReplicaInput.LimitCompaction(it.offset())))
         .onMessage(ReplicaMessage.Locate.class, this::onLocate)
         .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
         .onMessage(ReplicaMessage.Located.class, this::onLocated)
@@ -229,6 +229,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     if (full != null) {
       CurrentLeader self = new CurrentLeader(node.self(), core.leaderEpoch());
       pendingRequests.answer(token, request.refused(ErrorCode.DISK_FULL, self, full));
+      return this;
+    }
+    if (request instanceof SessionRequest call) {
+      Consumer<ReplicaResponse> caller = pendingRequests.take(token)::accept;
+      node.running().askStandby(call, response -> caller.accept((ReplicaResponse) response));
       return this;
     }
     return run(new ReplicaInput.Asked(token, request, internal, System.currentTimeMillis()));

@@ -11,6 +11,7 @@ import io.tidemark.broker.CoordinatorKinds;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.MemoryReplica;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.MetadataImage;
@@ -65,7 +66,9 @@ class GroupCoordinatorsTest {
             CoordinatorRuntimeActor.create(
                 new CoordinatorRuntimeActor.Setup(
                     SELF,
-                    CoordinatorKinds.all(GroupSettings.DEFAULT),
+                    id ->
+                        new CoordinatorRuntime(
+                            SELF, CoordinatorKinds.all(GroupSettings.DEFAULT), id),
                     (request, answer) -> {
                       if (failures.getAndDecrement() > 0) {
                         throw new IllegalStateException("fails as the test says");
@@ -75,6 +78,7 @@ class GroupCoordinatorsTest {
                               .get(request.partition().partition())
                               .answer(request));
                     },
+                    null,
                     null,
                     null)));
   }

@@ -1,0 +1,204 @@
+package io.tidemark.client.core;
+
+import io.tidemark.client.core.SessionLink.Flight;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * A client's commands to one partition, and its session there (M5, M7). A command gets its number
+ * when it is first sent, and keeps it in each retry.
+ *
+ * <p>Invariant: a command that was sent in one session is never sent in another.
+ */
+final class CommandQueue {
+  private static final int MAX_FLIGHTS = 2;
+  private static final int MAX_REQUEST_BYTES = 128 << 10;
+  private static final long NO_SESSION = -1;
+
+  private static final class Sent {
+    private Flight flight;
+    private int count;
+
+    /** Kept until the earlier requests are answered. */
+    private SessionResponse response;
+  }
+
+  private final SessionLink link;
+  private final long secret;
+  private final long sessionTimeoutNanos;
+
+  /** All commands in order. One that has ended stays until the earlier ones have. */
+  private final List<PendingCall> calls = new ArrayList<>();
+
+  private final Deque<Sent> sent = new ArrayDeque<>();
+
+  /** How many of the first calls have numbers, and how many are in {@link #sent}. */
+  private int numbered;
+
+  private int inFlight;
+
+  /** The number of the first call. */
+  private long first;
+
+  private long session = NO_SESSION;
+
+  /** The leader has heard of the session after this time. */
+  private long heardAt;
+
+  private long sendAt;
+  private long added;
+
+  CommandQueue(SessionLink link, long secret, long sessionTimeoutNanos) {
+    this.link = link;
+    this.secret = secret;
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
+  }
+
+  void add(PendingCall call) {
+    call.afterCommands = added++;
+    calls.add(call);
+  }
+
+  /** How many commands were ever added. */
+  long added() {
+    return added;
+  }
+
+  /** How many of the first commands have ended. */
+  long ended() {
+    return calls.isEmpty() ? added : calls.get(0).afterCommands;
+  }
+
+  void send(long now) {
+    boolean isQuiet = session != NO_SESSION && now - heardAt >= sessionTimeoutNanos / 4;
+    if (calls.size() == inFlight && !isQuiet || now < sendAt || !link.hasLeader()) {
+      return;
+    }
+    // After a long silence, ask first. Otherwise an ended session makes an outcome unknown.
+    boolean isDoubtful = numbered == 0 && now - heardAt >= sessionTimeoutNanos / 2;
+    if (session == NO_SESSION || isDoubtful || calls.isEmpty()) {
+      if (sent.isEmpty()) {
+        send(session == NO_SESSION ? Kind.OPEN : Kind.COMMANDS, List.of());
+      }
+      return;
+    }
+    while (sent.size() < MAX_FLIGHTS && inFlight < calls.size()) {
+      send(Kind.COMMANDS, nextBodies());
+    }
+  }
+
+  private List<ByteBuffer> nextBodies() {
+    List<ByteBuffer> bodies = new ArrayList<>();
+    int room = Math.min(MAX_REQUEST_BYTES, link.maxCallBytes());
+    for (int i = inFlight; i < calls.size() && bodies.size() < Parts.MAX_COUNT; i++) {
+      PendingCall call = calls.get(i);
+      room -= Parts.bytesOf(call.call.body());
+      if (room < 0 && !bodies.isEmpty()) {
+        break;
+      }
+      call.attempts++;
+      bodies.add(call.call.body());
+    }
+    return bodies;
+  }
+
+  private void send(Kind kind, List<ByteBuffer> bodies) {
+    SessionRequest request =
+        new SessionRequest(
+            link.partition, kind, session, secret, first + inFlight, first, Parts.join(bodies));
+    Sent one = new Sent();
+    one.count = bodies.size();
+    inFlight += one.count;
+    numbered = Math.max(numbered, inFlight);
+    sent.add(one);
+    one.flight =
+        link.send(
+            link.leader(),
+            request,
+            (flight, response) -> {
+              one.response = response;
+              while (!sent.isEmpty() && sent.peek().response != null) {
+                answered(sent.remove());
+              }
+            });
+  }
+
+  private void answered(Sent one) {
+    SessionResponse response = one.response;
+    ErrorCode error = response.error();
+    if (error == ErrorCode.NONE) {
+      heardAt = Math.max(heardAt, one.flight.firstSentAt);
+      session = one.flight.request.kind() == Kind.OPEN ? response.position() : session;
+      List<ByteBuffer> replies = Parts.split(response.replies());
+      for (int i = 0; i < replies.size(); i++) {
+        calls.get(i).reply(replies.get(i), response.position());
+      }
+      removeFirst(replies.size());
+      if (replies.size() < one.count) {
+        rewind();
+      }
+    } else if (error == ErrorCode.SESSION_ENDED) {
+      calls.subList(0, numbered).forEach(it -> it.fail(error, response.message()));
+      removeFirst(numbered);
+      rewind();
+      session = NO_SESSION;
+      first = 0;
+    } else if (error.isRetriable()) {
+      rewind();
+      sendAt = link.now() + SessionLink.BACKOFF_NANOS;
+    } else {
+      if (one.flight.attempts == 1) {
+        // The only copy of this request was refused.
+        calls.subList(0, one.count).forEach(it -> it.attempts--);
+      }
+      failAll(error, response.message());
+      heardAt = one.count == 0 ? link.now() : heardAt;
+    }
+  }
+
+  private void removeFirst(int count) {
+    calls.subList(0, count).clear();
+    int withNumbers = Math.min(count, numbered);
+    first += withNumbers;
+    numbered -= withNumbers;
+    inFlight = Math.max(0, inFlight - count);
+  }
+
+  /** Forgets the requests in flight. Their commands are sent again. */
+  private void rewind() {
+    sent.forEach(it -> link.cancel(it.flight));
+    sent.clear();
+    inFlight = 0;
+  }
+
+  /**
+   * The next request acknowledges the first commands that have timed out. After that they can no
+   * longer run, so they never run after a later one.
+   */
+  void expire(long now) {
+    calls.forEach(it -> link.expire(it, now));
+    calls.subList(numbered, calls.size()).removeIf(PendingCall::hasEnded);
+    int count = 0;
+    while (count < numbered && calls.get(count).hasEnded()) {
+      count++;
+    }
+    if (count > 0) {
+      removeFirst(count);
+      rewind();
+    }
+  }
+
+  void failAll(ErrorCode error, String reason) {
+    calls.forEach(it -> it.fail(error, reason));
+    removeFirst(calls.size());
+    rewind();
+  }
+}

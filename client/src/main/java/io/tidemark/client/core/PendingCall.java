@@ -1,0 +1,51 @@
+package io.tidemark.client.core;
+
+import io.tidemark.common.ErrorCode;
+import java.nio.ByteBuffer;
+
+/** A call until it has its one result. */
+final class PendingCall {
+  final SessionCall call;
+  private final long deadline;
+
+  /** How many commands of its partition come before it; 0 for a read that does not wait. */
+  long afterCommands;
+
+  /** For a command: how many requests with it may have been run. */
+  int attempts;
+
+  private boolean ended;
+
+  PendingCall(SessionCall call, long deadline) {
+    this.call = call;
+    this.deadline = deadline;
+  }
+
+  boolean hasEnded() {
+    return ended;
+  }
+
+  void reply(ByteBuffer reply, long position) {
+    if (!ended) {
+      ended = true;
+      call.callback().replied(reply, position);
+    }
+  }
+
+  void fail(ErrorCode error, String reason) {
+    if (!ended) {
+      ended = true;
+      call.callback().failed(error, attempts > 0, reason);
+    }
+  }
+
+  /** Fails the call if its time is up. Returns whether it has ended. */
+  boolean expire(long now, String lastProblem) {
+    if (!ended && now >= deadline) {
+      fail(
+          ErrorCode.REQUEST_TIMED_OUT,
+          "no reply within %d ms: %s".formatted(call.timeoutNanos() / 1_000_000, lastProblem));
+    }
+    return ended;
+  }
+}

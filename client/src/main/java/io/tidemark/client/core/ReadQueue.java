@@ -1,0 +1,148 @@
+package io.tidemark.client.core;
+
+import io.tidemark.client.core.SessionLink.Flight;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A client's reads of one kind from one partition. They go to the client's own replica, and to the
+ * leader for a while after that has failed.
+ */
+final class ReadQueue {
+  private static final int MAX_FLIGHTS = 2;
+  private static final int MAX_REQUEST_BYTES = 128 << 10;
+  private static final long AVOID_NANOS = 1_000_000_000;
+
+  private final Kind kind;
+  private final SessionLink link;
+  private final int localBroker;
+  private final Deque<PendingCall> unsent = new ArrayDeque<>();
+  private final Map<Flight, List<PendingCall>> sent = new LinkedHashMap<>();
+  private long sendAt;
+  private long localAt;
+
+  ReadQueue(Kind kind, SessionLink link, int localBroker) {
+    this.kind = kind;
+    this.link = link;
+    this.localBroker = localBroker;
+  }
+
+  Kind kind() {
+    return kind;
+  }
+
+  boolean isEmpty() {
+    return unsent.isEmpty() && sent.isEmpty();
+  }
+
+  void add(PendingCall call) {
+    unsent.add(call);
+  }
+
+  /**
+   * @param unended the index of the partition's first command that has not ended
+   */
+  void send(long unended, long now) {
+    while (now >= sendAt
+        && isDue(unsent.peek(), unended)
+        && (kind == Kind.WATCH || sent.size() < MAX_FLIGHTS)) {
+      boolean isLocal =
+          now >= localAt
+              && (kind == Kind.READ_LOCAL
+                  ? link.hasReplicaOn(localBroker)
+                  : link.isInSync(localBroker));
+      if (!isLocal && !link.hasLeader()) {
+        return;
+      }
+      send(isLocal ? localBroker : link.leader(), take(unended));
+    }
+  }
+
+  private static boolean isDue(PendingCall call, long unended) {
+    return call != null && call.afterCommands <= unended;
+  }
+
+  /** A position that is ahead of the client's own must not hold up other reads. */
+  private List<PendingCall> take(long unended) {
+    List<PendingCall> calls = new ArrayList<>(List.of(unsent.remove()));
+    int room = Math.min(MAX_REQUEST_BYTES, link.maxCallBytes());
+    room -= Parts.bytesOf(calls.get(0).call.body());
+    while (kind != Kind.WATCH && calls.size() < Parts.MAX_COUNT && isDue(unsent.peek(), unended)) {
+      room -= Parts.bytesOf(unsent.peek().call.body());
+      if (room < 0 || positionOf(unsent.peek()) != positionOf(calls.get(0))) {
+        break;
+      }
+      calls.add(unsent.remove());
+    }
+    return calls;
+  }
+
+  private long positionOf(PendingCall call) {
+    return Math.max(call.call.position(), kind == Kind.WATCH ? 0 : link.seen());
+  }
+
+  private void send(int broker, List<PendingCall> calls) {
+    ByteBuffer bodies = Parts.join(calls.stream().map(it -> it.call.body()).toList());
+    SessionRequest request =
+        new SessionRequest(link.partition, kind, 0, 0, 0, positionOf(calls.get(0)), bodies);
+    sent.put(link.send(broker, request, this::answered), calls);
+  }
+
+  private void answered(Flight flight, SessionResponse response) {
+    List<PendingCall> calls = sent.remove(flight);
+    ErrorCode error = response.error();
+    List<ByteBuffer> replies = Parts.split(response.replies());
+    for (int i = 0; i < replies.size(); i++) {
+      calls.get(i).reply(replies.get(i), response.position());
+    }
+    if (error != ErrorCode.NONE && !error.isRetriable()) {
+      calls.forEach(it -> it.fail(error, response.message()));
+    }
+    for (int i = calls.size() - 1; i >= replies.size(); i--) {
+      if (!calls.get(i).hasEnded()) {
+        unsent.addFirst(calls.get(i));
+      }
+    }
+    if (error != ErrorCode.NONE && flight.broker() == localBroker || flight.attempts > 1) {
+      localAt = link.now() + AVOID_NANOS;
+    }
+    if (error != ErrorCode.NONE) {
+      sendAt = link.now() + SessionLink.BACKOFF_NANOS;
+    }
+  }
+
+  void expire(long now) {
+    unsent.removeIf(it -> link.expire(it, now));
+    for (Iterator<Map.Entry<Flight, List<PendingCall>>> all = sent.entrySet().iterator();
+        all.hasNext(); ) {
+      Map.Entry<Flight, List<PendingCall>> each = all.next();
+      boolean haveEnded = true;
+      for (PendingCall call : each.getValue()) {
+        haveEnded &= link.expire(call, now);
+      }
+      if (haveEnded) {
+        link.cancel(each.getKey());
+        all.remove();
+      }
+    }
+  }
+
+  void failAll(ErrorCode error, String reason) {
+    sent.keySet().forEach(link::cancel);
+    sent.values().forEach(unsent::addAll);
+    sent.clear();
+    unsent.forEach(it -> it.fail(error, reason));
+    unsent.clear();
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.client.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.SessionRequest;
+import java.nio.ByteBuffer;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * A call to the replicated state of a partition.
+ *
+ * @param kind COMMANDS, READ, READ_LOCAL or WATCH. A READ waits for the client's earlier commands
+ *     to the same partition
+ * @param partitionOf maps the topic's number of partitions to the call's partition
+ * @param body the state's own format; never changed afterwards
+ * @param position a read sees at least the records below this offset, and those that the client has
+ *     seen. A watch waits for a change at or above it. Otherwise 0
+ * @param timeoutNanos for all attempts together
+ */
+public record SessionCall(
+    SessionRequest.Kind kind,
+    IntUnaryOperator partitionOf,
+    ByteBuffer body,
+    long position,
+    long timeoutNanos,
+    Callback callback) {
+
+  public SessionCall with(Callback other) {
+    return new SessionCall(kind, partitionOf, body, position, timeoutNanos, other);
+  }
+
+  /** Gets exactly one result, on the client's thread. It must not block or throw. */
+  public interface Callback {
+    /**
+     * @param position the reply reflects all records below this offset
+     */
+    void replied(ByteBuffer reply, long position);
+
+    /**
+     * @param outcomeUnknown false if the call did not run and never will
+     */
+    void failed(ErrorCode error, boolean outcomeUnknown, String reason);
+  }
+}

@@ -1,0 +1,226 @@
+package io.tidemark.client.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The pure core of a client of one topic with replicated state. It has a session for each partition
+ * that it sends commands to, gathers calls into requests without linger, and retries them until
+ * their time is up (M5). All times are monotonic, in nanoseconds.
+ */
+public final class SessionCore {
+  private static final long MS = 1_000_000;
+  private static final long DESCRIBE_NANOS = 40 * MS;
+  private static final long IDLE_DESCRIBE_NANOS = 1_000 * MS;
+  private static final long EXPIRY_NANOS = 50 * MS;
+
+  /** What the core wants done. No method may call the core. */
+  public interface Port {
+    /** Report the response, if one comes, with {@code answered}. */
+    void send(int broker, long requestId, SessionRequest request);
+
+    /** Report the topic, if a broker answers, with {@code described}. */
+    void describe();
+
+    /** This client has seen all records of a partition below an offset. */
+    void seen(int partition, int partitions, long position);
+  }
+
+  /**
+   * @param localBroker reads go to its replicas; −1 for none
+   * @param secret random; it keeps others from using this client's sessions
+   * @param sessionTimeoutNanos that of the brokers
+   */
+  public record Setup(String topic, int localBroker, long secret, long sessionTimeoutNanos) {}
+
+  /**
+   * A broker's answer about the topic.
+   *
+   * @param id null when the broker does not know the topic
+   */
+  public record Described(
+      ErrorCode error, UUID id, int maxBatchBytes, List<PartitionState> partitions) {}
+
+  private record Partition(SessionLink link, CommandQueue commands, List<ReadQueue> reads) {}
+
+  private final Setup setup;
+  private final Port port;
+  private final List<Partition> partitions = new ArrayList<>();
+  private final Map<Long, Consumer<SessionResponse>> handlers = new HashMap<>();
+  private final Deque<PendingCall> unrouted = new ArrayDeque<>();
+  private String unroutedReason = "no broker has answered";
+  private UUID topicId;
+  private long nextRequestId;
+  private long describedAt = Long.MIN_VALUE / 2;
+  private long expireAt;
+  private long now;
+
+  public SessionCore(Setup setup, Port port) {
+    this.setup = setup;
+    this.port = port;
+  }
+
+  /** Adds a call. Call {@link #flush} after the last one that is there now. */
+  public void submit(SessionCall call, long at) {
+    route(new PendingCall(call, at + call.timeoutNanos()));
+  }
+
+  private void route(PendingCall pending) {
+    if (partitions.isEmpty()) {
+      unrouted.add(pending);
+      return;
+    }
+    SessionCall call = pending.call;
+    Partition partition = partitions.get(call.partitionOf().applyAsInt(partitions.size()));
+    int maxBytes = partition.link().maxCallBytes();
+    if (call.body().remaining() > maxBytes) {
+      String reason = "it has %d bytes; allowed: %d".formatted(call.body().remaining(), maxBytes);
+      pending.fail(ErrorCode.MESSAGE_TOO_LARGE, reason);
+    } else if (call.kind() == Kind.COMMANDS) {
+      partition.commands().add(pending);
+    } else {
+      pending.afterCommands = call.kind() == Kind.READ ? partition.commands().added() : 0;
+      for (ReadQueue reads : partition.reads()) {
+        if (reads.kind() == call.kind()) {
+          reads.add(pending);
+          return;
+        }
+      }
+      throw new IllegalArgumentException("a call cannot have the kind " + call.kind());
+    }
+  }
+
+  /** Sends what can be sent now. */
+  public void flush(long at) {
+    now = at;
+    boolean suspects = !unrouted.isEmpty();
+    boolean waits = false;
+    for (Partition partition : partitions) {
+      partition.commands().send(now);
+      for (ReadQueue reads : partition.reads()) {
+        reads.send(partition.commands().ended(), now);
+        waits |= !reads.isEmpty();
+      }
+      suspects |= partition.link().suspectsLeader();
+    }
+    if (now - describedAt >= (suspects ? DESCRIBE_NANOS : IDLE_DESCRIBE_NANOS)
+        && (suspects || waits)) {
+      describedAt = now;
+      partitions.forEach(it -> it.link().lookedUp());
+      port.describe();
+    }
+  }
+
+  public void described(Described topic, long at) {
+    if (topic.error() != ErrorCode.NONE) {
+      if (!topic.error().isRetriable()) {
+        failAll(topic.error(), "this client may not describe the topic '" + setup.topic() + "'");
+      }
+    } else if (topic.id() == null) {
+      unroutedReason = "topic '%s' does not exist; no node has started it".formatted(setup.topic());
+    } else {
+      if (!topic.id().equals(topicId)) {
+        replaceTopic(topic);
+      }
+      for (int i = 0; i < Math.min(partitions.size(), topic.partitions().size()); i++) {
+        partitions.get(i).link().described(topic.partitions().get(i), topic.maxBatchBytes());
+      }
+      while (!unrouted.isEmpty() && !partitions.isEmpty()) {
+        route(unrouted.remove());
+      }
+    }
+    flush(at);
+  }
+
+  private void replaceTopic(Described topic) {
+    if (topicId != null) {
+      failAll(ErrorCode.UNKNOWN_TOPIC_ID, "its topic was deleted and created again");
+    }
+    topicId = topic.id();
+    partitions.clear();
+    int count = topic.partitions().size();
+    for (int i = 0; i < count; i++) {
+      int index = i;
+      SessionLink link =
+          new SessionLink(
+              new PartitionId(topicId, i), new Wire(), seen -> port.seen(index, count, seen));
+      port.seen(i, count, 0);
+      partitions.add(
+          new Partition(
+              link,
+              new CommandQueue(link, setup.secret(), setup.sessionTimeoutNanos()),
+              Stream.of(Kind.READ, Kind.READ_LOCAL, Kind.WATCH)
+                  .map(kind -> new ReadQueue(kind, link, setup.localBroker()))
+                  .toList()));
+    }
+  }
+
+  public void answered(long requestId, SessionResponse response, long at) {
+    now = at;
+    Consumer<SessionResponse> handler = handlers.remove(requestId);
+    if (handler != null) {
+      handler.accept(response);
+    }
+  }
+
+  /** Call it every 20 ms while there are calls, and otherwise every second. */
+  public void timePassed(long at) {
+    now = at;
+    if (now >= expireAt) {
+      expireAt = now + EXPIRY_NANOS;
+      unrouted.removeIf(it -> it.expire(now, unroutedReason));
+      for (Partition partition : partitions) {
+        partition.commands().expire(now);
+        partition.reads().forEach(it -> it.expire(now));
+      }
+    }
+    partitions.forEach(it -> it.link().timePassed(now));
+    flush(now);
+  }
+
+  /** Fails all calls. */
+  public void failAll(ErrorCode error, String reason) {
+    unrouted.forEach(it -> it.fail(error, reason));
+    unrouted.clear();
+    for (Partition partition : partitions) {
+      partition.commands().failAll(error, reason);
+      partition.reads().forEach(it -> it.failAll(error, reason));
+    }
+  }
+
+  private final class Wire implements SessionLink.Wire {
+    @Override
+    public long register(Consumer<SessionResponse> handler) {
+      handlers.put(nextRequestId, handler);
+      return nextRequestId++;
+    }
+
+    @Override
+    public void cancel(long requestId) {
+      handlers.remove(requestId);
+    }
+
+    @Override
+    public void send(int broker, long requestId, SessionRequest request) {
+      port.send(broker, requestId, request);
+    }
+
+    @Override
+    public long now() {
+      return now;
+    }
+  }
+}

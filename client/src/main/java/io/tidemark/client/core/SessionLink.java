@@ -1,0 +1,183 @@
+package io.tidemark.client.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * A client's requests to the replicas of one partition. It knows the leader, and repeats a request
+ * without an answer. The repetition has the same ID, so that the answer to any attempt counts.
+ */
+final class SessionLink {
+  private static final long MS = 1_000_000;
+  private static final long REPEAT_NANOS = 1_000 * MS;
+
+  /** After this time without an answer, the client asks whether the leader has changed. */
+  private static final long SUSPECT_NANOS = 60 * MS;
+
+  static final long BACKOFF_NANOS = 15 * MS;
+
+  /** The core's side of all links. */
+  interface Wire {
+    long register(Consumer<SessionResponse> handler);
+
+    void cancel(long requestId);
+
+    void send(int broker, long requestId, SessionRequest request);
+
+    long now();
+  }
+
+  /** A request that waits for its answer. */
+  static final class Flight {
+    final SessionRequest request;
+    final long firstSentAt;
+    private long id;
+    private int broker;
+    private long sentAt;
+
+    /** How often it was sent. */
+    int attempts;
+
+    private Flight(SessionRequest request, long now) {
+      this.request = request;
+      this.firstSentAt = now;
+    }
+
+    int broker() {
+      return broker;
+    }
+  }
+
+  final PartitionId partition;
+  private final Wire wire;
+  private final LongConsumer seenObserver;
+  private final Set<Flight> flights = new LinkedHashSet<>();
+  private PartitionState state;
+  private int maxBatchBytes;
+  private long seen;
+  private boolean suspects;
+  private String lastProblem = "";
+
+  SessionLink(PartitionId partition, Wire wire, LongConsumer seenObserver) {
+    this.partition = partition;
+    this.wire = wire;
+    this.seenObserver = seenObserver;
+  }
+
+  void described(PartitionState newer, int batchBytes) {
+    maxBatchBytes = batchBytes;
+    PartitionState older = state;
+    if (older != null && newer.partitionEpoch() < older.partitionEpoch()) {
+      return;
+    }
+    state = newer;
+    if (older != null && newer.leaderEpoch() != older.leaderEpoch() && hasLeader()) {
+      flights.forEach(it -> transmit(it, leader()));
+    }
+  }
+
+  /** Also notes that the leader must be looked up, if there is none. */
+  boolean hasLeader() {
+    suspects |= leader() == PartitionState.NO_LEADER;
+    return leader() != PartitionState.NO_LEADER;
+  }
+
+  int leader() {
+    return state.leader();
+  }
+
+  boolean hasReplicaOn(int broker) {
+    return state.replicas().contains(broker);
+  }
+
+  boolean isInSync(int broker) {
+    return state.isr().contains(broker);
+  }
+
+  int maxCallBytes() {
+    return maxBatchBytes / 4 * 3;
+  }
+
+  long now() {
+    return wire.now();
+  }
+
+  long seen() {
+    return seen;
+  }
+
+  boolean suspectsLeader() {
+    return suspects;
+  }
+
+  void lookedUp() {
+    suspects = false;
+  }
+
+  Flight send(int broker, SessionRequest request, BiConsumer<Flight, SessionResponse> handler) {
+    Flight flight = new Flight(request, wire.now());
+    flight.id =
+        wire.register(
+            response -> {
+              flights.remove(flight);
+              note(response);
+              handler.accept(flight, response);
+            });
+    flights.add(flight);
+    transmit(flight, broker);
+    return flight;
+  }
+
+  private void transmit(Flight flight, int broker) {
+    flight.broker = broker;
+    flight.sentAt = wire.now();
+    flight.attempts++;
+    wire.send(broker, flight.id, flight.request);
+  }
+
+  private void note(SessionResponse response) {
+    boolean failed = response.error() != ErrorCode.NONE;
+    suspects |= failed;
+    lastProblem = response.message();
+    if (!failed && response.position() > seen) {
+      seen = response.position();
+      seenObserver.accept(seen);
+    }
+  }
+
+  void cancel(Flight flight) {
+    flights.remove(flight);
+    wire.cancel(flight.id);
+  }
+
+  /** A repetition goes to the leader, because the first replica may be cut off from it. */
+  void timePassed(long now) {
+    for (Flight flight : flights) {
+      boolean isWatch = flight.request.kind() == SessionRequest.Kind.WATCH;
+      long late = now - flight.sentAt - (isWatch ? SessionRequest.WATCH_NANOS : 0);
+      suspects |= late >= SUSPECT_NANOS;
+      if (late >= REPEAT_NANOS && hasLeader()) {
+        transmit(flight, leader());
+      }
+    }
+  }
+
+  /** Fails a call whose time is up, with the last known reason. Returns whether it has ended. */
+  boolean expire(PendingCall call, long now) {
+    String problem = lastProblem;
+    if (leader() == PartitionState.NO_LEADER) {
+      problem = "its partition has no leader";
+    } else if (problem.isEmpty()) {
+      problem = "the leader does not answer; a handler may block, or replicas are missing";
+    }
+    return call.expire(now, problem);
+  }
+}

@@ -1,0 +1,240 @@
+package io.tidemark.client.internal;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.channel.DataChannels;
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.core.SessionCore;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.IntUnaryOperator;
+
+/** Calls the replicated state of one topic: the actor around {@link SessionCore}. Thread-safe. */
+public final class SessionClient {
+  /** The limit for all calls without a result. */
+  private static final long MAX_BYTES = 128 << 20;
+
+  /** What a call counts besides its body. */
+  private static final int CALL_BYTES = 256;
+
+  private static final Duration TICK = Duration.ofMillis(20);
+  private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+  private static final String ENDED = "the client's actor system is terminated or shutting down";
+
+  private record Wake() implements DeadLetterSuppression {}
+
+  private record Tick() implements DeadLetterSuppression {}
+
+  private final Queue<SessionCall> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean woken = new AtomicBoolean();
+  private final AtomicLong bytes = new AtomicLong();
+  private final ActorRef<Object> actor;
+  private volatile AtomicLongArray positions = new AtomicLongArray(0);
+  private volatile boolean hasEnded;
+
+  /**
+   * @param localBroker the broker of this process; −1 for none
+   */
+  public SessionClient(ActorSystem<?> system, ClusterNodes nodes, String topic, int localBroker) {
+    SessionCore.Setup setup =
+        new SessionCore.Setup(
+            topic,
+            localBroker,
+            UUID.randomUUID().getLeastSignificantBits(),
+            SessionRequest.SESSION_TIMEOUT_NANOS);
+    this.actor =
+        system.systemActorOf(
+            Behaviors.setup(
+                context ->
+                    Behaviors.withTimers(timers -> new Shell(context, timers, nodes, setup))),
+            "tidemark-session-" + UUID.randomUUID(),
+            Props.empty());
+  }
+
+  /** Starts a call. The commands of one thread to one partition run in the order of these calls. */
+  public void call(SessionCall call) {
+    int size = CALL_BYTES + call.body().remaining();
+    if (bytes.get() >= MAX_BYTES) {
+      String reason = "calls with %d MiB already wait for replies; make fewer at a time";
+      call.callback().failed(ErrorCode.REQUEST_TIMED_OUT, false, reason.formatted(MAX_BYTES >> 20));
+      return;
+    }
+    bytes.addAndGet(size);
+    queue.add(call.with(new Counted(call.callback(), size)));
+    if (hasEnded) {
+      failQueued();
+    } else if (!woken.get() && woken.compareAndSet(false, true)) {
+      actor.tell(new Wake());
+    }
+  }
+
+  /** This client has seen all records of the partition below this offset. */
+  public long position(IntUnaryOperator partitionOf) {
+    AtomicLongArray known = positions;
+    return known.length() == 0 ? 0 : known.get(partitionOf.applyAsInt(known.length()));
+  }
+
+  private void failQueued() {
+    for (SessionCall call = queue.poll(); call != null; call = queue.poll()) {
+      call.callback().failed(ErrorCode.PRODUCER_CLOSED, false, ENDED);
+    }
+  }
+
+  private final class Counted implements SessionCall.Callback {
+    private final SessionCall.Callback callback;
+    private final int size;
+
+    Counted(SessionCall.Callback callback, int size) {
+      this.callback = callback;
+      this.size = size;
+    }
+
+    @Override
+    public void replied(ByteBuffer reply, long position) {
+      bytes.addAndGet(-size);
+      callback.replied(reply, position);
+    }
+
+    @Override
+    public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+      bytes.addAndGet(-size);
+      callback.failed(error, outcomeUnknown, reason);
+    }
+  }
+
+  private final class Shell extends AbstractBehavior<Object> implements SessionCore.Port {
+    private final TimerScheduler<Object> timers;
+    private final ClusterNodes nodes;
+    private final String topic;
+    private final SessionCore core;
+    private final ReplicaRefs replicas;
+    private final long origin = System.nanoTime();
+
+    /** Null while no tick is scheduled. */
+    private Duration tick;
+
+    Shell(
+        ActorContext<Object> context,
+        TimerScheduler<Object> timers,
+        ClusterNodes nodes,
+        SessionCore.Setup setup) {
+      super(context);
+      this.timers = timers;
+      this.nodes = nodes;
+      this.topic = setup.topic();
+      this.core = new SessionCore(setup, this);
+      this.replicas =
+          new ReplicaRefs(nodes, DataChannels.get(context.getSystem()), context.getSelf().narrow());
+    }
+
+    @Override
+    public Receive<Object> createReceive() {
+      return newReceiveBuilder()
+          .onMessage(ReplicaMessage.Reply.class, this::onReply)
+          .onMessage(Wake.class, wake -> flush())
+          .onMessage(Tick.class, this::onTick)
+          .onMessage(TopicDescribed.class, this::onDescribed)
+          .onMessage(ReplicaMessage.Located.class, this::onLocated)
+          .onSignal(PostStop.class, this::onPostStop)
+          .build();
+    }
+
+    private Behavior<Object> onReply(ReplicaMessage.Reply reply) {
+      core.answered(reply.requestId(), (SessionResponse) reply.response(), now());
+      return flush();
+    }
+
+    private Behavior<Object> onTick(Tick due) {
+      tick = null;
+      replicas.findWaiting();
+      core.timePassed(now());
+      return flush();
+    }
+
+    private Behavior<Object> onDescribed(TopicDescribed described) {
+      if (described.error() == ErrorCode.NONE) {
+        replicas.described(described);
+      }
+      core.described(
+          new SessionCore.Described(
+              described.error(),
+              described.topicId(),
+              described.maxBatchBytes(),
+              described.partitions()),
+          now());
+      return this;
+    }
+
+    private Behavior<Object> onLocated(ReplicaMessage.Located located) {
+      replicas.located(located);
+      return this;
+    }
+
+    private Behavior<Object> onPostStop(PostStop signal) {
+      hasEnded = true;
+      core.failAll(ErrorCode.PRODUCER_CLOSED, ENDED);
+      failQueued();
+      return this;
+    }
+
+    private Behavior<Object> flush() {
+      woken.set(false);
+      long now = now();
+      for (SessionCall call = queue.poll(); call != null; call = queue.poll()) {
+        core.submit(call, now);
+      }
+      core.flush(now);
+      Duration wanted = bytes.get() > 0 ? TICK : IDLE_TICK;
+      if (tick == null || wanted.compareTo(tick) < 0) {
+        tick = wanted;
+        timers.startSingleTimer(new Tick(), wanted);
+      }
+      return this;
+    }
+
+    @Override
+    public void send(int broker, long requestId, SessionRequest request) {
+      replicas.send(
+          broker,
+          request.partition(),
+          new ReplicaMessage.Ask(requestId, request, getContext().getSelf().narrow()));
+    }
+
+    @Override
+    public void describe() {
+      nodes.describe(topic, getContext().getSelf().narrow());
+    }
+
+    @Override
+    public void seen(int partition, int partitions, long position) {
+      if (positions.length() != partitions) {
+        positions = new AtomicLongArray(partitions);
+      }
+      positions.set(partition, position);
+    }
+
+    private long now() {
+      return System.nanoTime() - origin;
+    }
+  }
+}

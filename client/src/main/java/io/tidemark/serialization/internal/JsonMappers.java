@@ -1,0 +1,50 @@
+package io.tidemark.serialization.internal;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import com.fasterxml.jackson.module.paramnames.ParameterNamesModule;
+
+/** Creates JSON mappers with Tidemark's defaults. */
+public final class JsonMappers {
+  private JsonMappers() {}
+
+  public static ObjectMapper create() {
+    return JsonMapper.builder()
+        .addModules(new ParameterNamesModule(), new Jdk8Module(), new JavaTimeModule())
+        .addModule(new SimpleModule().setSerializerModifier(new RejectScalaLibrary()))
+        // By default, Jackson leaves out a private field without a getter, and reports nothing.
+        .visibility(PropertyAccessor.FIELD, Visibility.ANY)
+        .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+        .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+        // A reader must accept properties that a newer writer has added.
+        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .build();
+  }
+
+  /** This mapper could write Scala's options and collections, but could not read them again. */
+  private static final class RejectScalaLibrary extends BeanSerializerModifier {
+    @Override
+    public JsonSerializer<?> modifySerializer(
+        SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
+      String name = bean.getBeanClass().getName();
+      if (name.startsWith("scala.")) {
+        throw new IllegalArgumentException(
+            name
+                + " needs Jackson's Scala module. Register DefaultScalaModule in an ObjectMapper,"
+                + " and pass that to Serializer.json and Deserializer.json");
+      }
+      return serializer;
+    }
+  }
+}

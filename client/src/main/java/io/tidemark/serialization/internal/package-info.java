@@ -1,0 +1,2 @@
+/** The parts of serialization that other modules share. Not for applications. */
+package io.tidemark.serialization.internal;

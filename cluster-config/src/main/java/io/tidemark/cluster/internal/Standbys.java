@@ -1,0 +1,226 @@
+package io.tidemark.cluster.internal;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.SessionClient;
+import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.ReplicatedState;
+import io.tidemark.coordinator.Standby;
+import io.tidemark.coordinator.StandbyStatus;
+import io.tidemark.coordinator.StateHost;
+import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
+import io.tidemark.coordinator.actor.StandbyInbox;
+import io.tidemark.journal.Storage;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.replica.actor.LocalReplicas;
+import io.tidemark.replica.actor.PeerLocator;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicated states that this node hosts: types of machines, and the journal. It creates their
+ * topics, and runs a {@link Standby} in an actor for each of their replicas here. Thread-safe.
+ */
+public final class Standbys implements NodeObserver {
+  private static final Logger LOG = LoggerFactory.getLogger(Standbys.class);
+  private static final int REPLICAS = 3;
+  private static final Duration CREATE_AGAIN = Duration.ofSeconds(1);
+
+  /**
+   * The parts of the node.
+   *
+   * @param voters the number of voters, which is the minimum number of brokers
+   * @param address {@code host:port} of its actor system
+   */
+  record Parts(
+      int self,
+      int voters,
+      String address,
+      TidemarkClient client,
+      LocalReplicas replicas,
+      PeerLocator locator) {}
+
+  private record Hosted(String dispatcher, Function<StateHost, ReplicatedState> state) {}
+
+  private static final class Running {
+    private final StandbyInbox inbox = new StandbyInbox();
+    private ActorRef<CoordinatorRuntimeActor.Command> actor;
+    private MetadataImage told = MetadataImage.EMPTY;
+    private volatile StandbyStatus status;
+  }
+
+  private final ActorSystem<?> system;
+  private final Parts node;
+  private final ClusterNodes nodes;
+  private final Map<String, Hosted> hosted = new HashMap<>();
+  private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
+  private final Map<String, SessionClient> clients = new ConcurrentHashMap<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+
+  Standbys(ActorSystem<?> system, Parts node) {
+    this.system = system;
+    this.node = node;
+    this.nodes = new ClusterNodes(system, List.of(node.address()));
+  }
+
+  /**
+   * Hosts a topic's state from now on, and creates the topic if it does not exist. Returns at once.
+   *
+   * @param topic a name with {@link TopicName#hasStandbys}
+   * @param configs further settings of a new topic
+   * @param dispatcher the path of its actors' dispatcher in the configuration
+   * @throws IllegalStateException if this node already hosts the topic
+   */
+  public synchronized void host(
+      String topic,
+      int partitions,
+      Map<String, String> configs,
+      String dispatcher,
+      Function<StateHost, ReplicatedState> state) {
+    if (hosted.putIfAbsent(topic, new Hosted(dispatcher, state)) != null) {
+      throw new IllegalStateException("this node already hosts the topic " + topic);
+    }
+    int replicas = Math.min(REPLICAS, Math.max(node.voters(), image.brokers().size()));
+    create(NewTopic.of(topic, partitions, replicas).withConfigs(configs), false);
+    metadataChanged(image);
+  }
+
+  private synchronized void create(NewTopic topic, boolean hasWarned) {
+    if (image.topicsByName().containsKey(topic.name())) {
+      return;
+    }
+    node.client()
+        .ensureTopic(topic)
+        .whenComplete(
+            (id, failure) -> {
+              if (failure != null && !system.getWhenTerminated().toCompletableFuture().isDone()) {
+                if (!hasWarned) {
+                  LOG.warn(
+                      "Cannot create the topic {} yet, and retries: {}",
+                      topic.name(),
+                      Failures.cause(failure).getMessage());
+                }
+                system
+                    .scheduler()
+                    .scheduleOnce(
+                        CREATE_AGAIN, () -> create(topic, true), system.executionContext());
+              }
+            });
+  }
+
+  /** This node's one client of a topic. Its reads go to this node's replicas. */
+  public SessionClient client(String topic) {
+    return clients.computeIfAbsent(topic, it -> new SessionClient(system, nodes, it, node.self()));
+  }
+
+  /** The status of each replica here, from a moment ago. Never waits. */
+  public List<StandbyStatus> status() {
+    return running.values().stream()
+        .map(it -> it.status)
+        .filter(Objects::nonNull)
+        .sorted(
+            Comparator.comparing(StandbyStatus::topic)
+                .thenComparingInt(it -> it.partition().partition()))
+        .toList();
+  }
+
+  @Override
+  public synchronized void metadataChanged(MetadataImage newer) {
+    if (newer.nextOffset() < image.nextOffset()) {
+      return;
+    }
+    image = newer;
+    running.keySet().stream().filter(it -> !isHere(it)).toList().forEach(this::stop);
+    hosted.forEach(
+        (topic, kind) -> {
+          if (image.topicsByName().containsKey(topic)) {
+            image.partitionsOf(topic).stream().filter(this::isHere).forEach(it -> tell(it, kind));
+          }
+        });
+  }
+
+  private boolean isHere(PartitionId partition) {
+    PartitionState state = image.partition(partition);
+    return state != null && state.replicas().contains(node.self());
+  }
+
+  /** Only what concerns the standby, because its mailbox grows while a handler blocks. */
+  private void tell(PartitionId partition, Hosted kind) {
+    Running one = running.computeIfAbsent(partition, it -> start(it, kind));
+    if (one != null
+        && (!image.partition(partition).equals(one.told.partition(partition))
+            || !image.brokers().equals(one.told.brokers())
+            || !image
+                .topicsById()
+                .get(partition.topicId())
+                .equals(one.told.topicsById().get(partition.topicId())))) {
+      one.told = image;
+      one.actor.tell(new CoordinatorRuntimeActor.ImageChanged(image));
+    }
+  }
+
+  /** Returns null when the actor system is terminating. */
+  private Running start(PartitionId partition, Hosted kind) {
+    Running one = new Running();
+    Standby.Setup core =
+        new Standby.Setup(
+            node.self(),
+            partition,
+            kind.state(),
+            status -> {
+              one.status = status;
+              node.replicas().setLoaded(partition, status.loaded());
+            },
+            SessionRequest.SESSION_TIMEOUT_NANOS,
+            Storage.get(system)::diskFull);
+    CoordinatorRuntimeActor.Setup setup =
+        new CoordinatorRuntimeActor.Setup(
+            node.self(),
+            firstRequestId -> new Standby(core, firstRequestId),
+            (request, answer) -> node.replicas().ask(request, true, answer::accept),
+            node.locator(),
+            (request, answer) -> {
+              throw new IllegalArgumentException("a standby does not ask the controller");
+            },
+            node.replicas()::limitCompaction);
+    try {
+      one.actor =
+          system.systemActorOf(
+              CoordinatorRuntimeActor.create(setup),
+              "tidemark-standby-" + UUID.randomUUID(),
+              DispatcherSelector.fromConfig(kind.dispatcher()));
+    } catch (IllegalStateException terminating) {
+      return null;
+    }
+    node.replicas()
+        .attach(partition, (request, answer) -> one.inbox.offer(request, answer, one.actor));
+    return one;
+  }
+
+  private void stop(PartitionId partition) {
+    Running one = running.remove(partition);
+    node.replicas().detach(partition);
+    one.actor.tell(new CoordinatorRuntimeActor.Stop());
+    one.inbox.close();
+  }
+
+  @Override
+  public void processEnded(UUID incarnation) {}
+}

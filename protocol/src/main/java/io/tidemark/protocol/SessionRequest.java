@@ -1,0 +1,93 @@
+package io.tidemark.protocol;
+
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.record.NewerVersionException;
+import java.nio.ByteBuffer;
+
+/**
+ * Calls to the replicated state of a partition, such as its machines (M5, M8). Each replica passes
+ * them to its standby.
+ *
+ * @param session for commands, the offset of the session's first record; for VERSION, the broker
+ * @param secret chosen by the client that opens the session, so that no other one can use it
+ * @param first the number of the first command, from 0; for VERSION, the version
+ * @param position for commands, the client needs no reply below this number any more; for reads,
+ *     the replica must have applied all records below this offset
+ * @param calls see {@link Parts}
+ */
+public record SessionRequest(
+    PartitionId partition,
+    Kind kind,
+    long session,
+    long secret,
+    long first,
+    long position,
+    ByteBuffer calls)
+    implements ForwardedRequest<SessionResponse> {
+
+  /** A session ends after this time without a request (M7). */
+  public static final long SESSION_TIMEOUT_NANOS = 60_000_000_000L;
+
+  /** A watch without a change is answered after this time. */
+  public static final long WATCH_NANOS = 3_000_000_000L;
+
+  /** What the calls are. */
+  public enum Kind {
+    /** Opens a session, without calls. */
+    OPEN('o'),
+    /** Commands for the leader. A request without any keeps the session alive. */
+    COMMANDS('c'),
+    /** Linearizable queries. */
+    READ('r'),
+    /** Queries that wait only for the position. */
+    READ_LOCAL('l'),
+    /** One linearizable query, whose answer waits for a change at or above the position. */
+    WATCH('w'),
+    /** A replica reports the version of its code to the leader (M17). */
+    VERSION('v');
+
+    private final byte code;
+
+    Kind(char code) {
+      this.code = (byte) code;
+    }
+
+    public byte code() {
+      return code;
+    }
+
+    public static Kind of(byte code) {
+      for (Kind kind : values()) {
+        if (kind.code == code) {
+          return kind;
+        }
+      }
+      throw NewerVersionException.ofKind("session request", code);
+    }
+  }
+
+  public SessionRequest withCalls(ByteBuffer others) {
+    return new SessionRequest(partition, kind, session, secret, first, position, others);
+  }
+
+  @Override
+  public int leaderEpoch() {
+    return -1;
+  }
+
+  @Override
+  public Access access(String topic) {
+    return switch (kind) {
+      case OPEN, COMMANDS -> Access.topic(Operation.WRITE, topic);
+      case READ, READ_LOCAL, WATCH -> Access.topic(Operation.READ, topic);
+      case VERSION -> Access.CLUSTER_ACTION;
+    };
+  }
+
+  @Override
+  public SessionResponse refused(
+      ErrorCode error, FetchResponse.CurrentLeader currentLeader, String reason) {
+    return SessionResponse.failed(error, reason);
+  }
+}

@@ -1,0 +1,26 @@
+package io.tidemark.protocol;
+
+import io.tidemark.common.ErrorCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * @param position the replies reflect all records below this offset; for OPEN, the session's ID
+ * @param message the reason of an error; otherwise empty
+ * @param replies to the first calls of the request, as many as fit; see {@link Parts}
+ */
+public record SessionResponse(ErrorCode error, long position, String message, ByteBuffer replies)
+    implements ReplicaResponse {
+
+  public static SessionResponse of(long position, List<ByteBuffer> replies) {
+    return new SessionResponse(ErrorCode.NONE, position, "", Parts.join(replies));
+  }
+
+  public static SessionResponse failed(ErrorCode error, String message) {
+    return new SessionResponse(error, -1, message, Parts.NONE);
+  }
+
+  public SessionResponse withReplies(ByteBuffer others) {
+    return new SessionResponse(error, position, message, others);
+  }
+}

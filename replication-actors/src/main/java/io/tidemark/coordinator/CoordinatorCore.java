@@ -1,0 +1,35 @@
+package io.tidemark.coordinator;
+
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The inputs of a pure core with coordinators. One actor runs each such core. */
+public interface CoordinatorCore {
+  /**
+   * Sets the time of the next input.
+   *
+   * @param now monotonic time in nanoseconds
+   * @param wallClockMs ms since the epoch
+   */
+  CoordinatorCore at(long now, long wallClockMs);
+
+  List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image);
+
+  /**
+   * @param answer gets exactly one answer
+   */
+  List<CoordinatorRuntimeEffect> asked(Request<?> request, Consumer<Response> answer);
+
+  List<CoordinatorRuntimeEffect> answered(long requestId, Response response);
+
+  List<CoordinatorRuntimeEffect> timePassed();
+
+  /** Call {@link #timePassed} within this time; 0 when the core is idle. */
+  int tickMs();
+
+  /** Refuses the requests that wait. */
+  void stop();
+}

@@ -1,0 +1,117 @@
+package io.tidemark.simulation;
+
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The committed events of one partition, from the log as it was written. It shares no code with the
+ * runtime, and checks invariant 40: each command and timer runs once, in its caller's order.
+ */
+final class MachineHistory {
+  /** A machine's state from an offset on. */
+  private record Version(long offset, String state) {}
+
+  private final LogOracle log;
+  private final Map<String, List<Version>> versions = new HashMap<>();
+  private final Map<String, String> stateAfter = new HashMap<>();
+  private final Map<Character, Integer> lastOfCaller = new HashMap<>();
+  private final Set<String> idempotencyKeys = new HashSet<>();
+
+  /** The tag that each timer will fire, by machine and key. */
+  private final Map<String, String> timers = new TreeMap<>();
+
+  private long read;
+
+  MachineHistory(LogOracle log) {
+    this.log = log;
+  }
+
+  /** Reads what is committed by now. */
+  MachineHistory update() {
+    while (read < log.end()) {
+      RecordBatch batch = log.at(read).batch();
+      for (Record record : batch.records()) {
+        if (record.headers().stream().anyMatch(it -> it.key().equals("type"))) {
+          add(text(record.key()), text(record.value()), record.offset());
+        }
+      }
+      read = batch.nextOffset();
+    }
+    return this;
+  }
+
+  private static String text(ByteBuffer bytes) {
+    return StandardCharsets.UTF_8.decode(bytes.duplicate()).toString();
+  }
+
+  private void add(String id, String event, long offset) {
+    String[] words = event.split(" ");
+    String tag = words[1];
+    String before = stateOf(id);
+    String state = TagMachine.after(before, event);
+    require(stateAfter.put(tag, state) == null, event, "has run twice");
+    versions(id).add(new Version(offset, state));
+    switch (words[0]) {
+      case "start" -> timers.put(id + " " + words[2], "f" + tag);
+      case "cancel" -> timers.remove(id + " " + words[2]);
+      case "fire" -> require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
+      case "once" -> require(idempotencyKeys.add(id + " " + words[2]), event, "repeats its key");
+      case "try" -> require(!TagMachine.rejects(before), event, "saw another state than " + before);
+      default -> {}
+    }
+    if (!words[0].equals("fire") && !words[0].equals("half")) {
+      int number = Integer.parseInt(tag.substring(1));
+      Integer last = lastOfCaller.put(tag.charAt(0), number);
+      require(last == null || last < number, event, "has run after its caller's command " + last);
+    }
+  }
+
+  private static void require(boolean holds, String event, String otherwise) {
+    if (!holds) {
+      throw new Violation("40", "'%s' %s".formatted(event, otherwise));
+    }
+  }
+
+  private List<Version> versions(String id) {
+    return versions.computeIfAbsent(id, it -> new ArrayList<>(List.of(new Version(-1, ""))));
+  }
+
+  long end() {
+    return read;
+  }
+
+  String stateOf(String id) {
+    return versions(id).get(versions(id).size() - 1).state();
+  }
+
+  /** Null unless the command's event is committed. */
+  String stateAfter(String tag) {
+    return stateAfter.get(tag);
+  }
+
+  /** Whether the machine had this state, between two commands, at an end offset in this range. */
+  boolean had(String id, String state, long from, long to) {
+    List<Version> all = versions(id);
+    for (int i = 0; i < all.size(); i++) {
+      long replacedAt = i + 1 < all.size() ? all.get(i + 1).offset() : Long.MAX_VALUE;
+      if (all.get(i).state().equals(state) && all.get(i).offset() < to && replacedAt >= from) {
+        // Nobody may see the state after the first of two events.
+        return !state.matches("(.*,)?h\\w+,");
+      }
+    }
+    return false;
+  }
+
+  Set<String> openTimers() {
+    return timers.keySet();
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.simulation;
+
+import io.tidemark.coordinator.ReplicatedState;
+import io.tidemark.coordinator.Standby;
+import io.tidemark.coordinator.StandbyStatus;
+import io.tidemark.coordinator.StateHost;
+import io.tidemark.coordinator.machine.MachineHost;
+import io.tidemark.protocol.PartitionId;
+
+/** The standby of one replica in a process, as a node hosts it. */
+final class StandbyShell {
+  final BrokerShell broker;
+  final PartitionId partition;
+  final CoordinatorRuntimeShell runtime;
+
+  /** Null before the first tick. */
+  StandbyStatus status;
+
+  /** Of the newest state. */
+  StateHost host;
+
+  ReplicatedState state;
+
+  StandbyShell(BrokerShell broker, PartitionId partition) {
+    this.broker = broker;
+    this.partition = partition;
+    Simulation sim = broker.node().sim;
+    Standby.Setup setup =
+        new Standby.Setup(
+            broker.node().id, partition, this::create, this::ticked, sim.machines.sessionNanos);
+    this.runtime =
+        new CoordinatorRuntimeShell(
+            broker,
+            new Standby(setup, 0),
+            (request, answer, next) ->
+                sim.rules.standbyAsks(this, sim.machines.limited(request), answer, next));
+  }
+
+  private ReplicatedState create(StateHost newer) {
+    Simulation sim = broker.node().sim;
+    if (newer.isReload()) {
+      sim.coverage.count("standby-reloaded");
+    }
+    host = newer;
+    state =
+        sim.rules.state(
+            new MachineHost<>(sim.machines.logicOn(broker.node()), host, sim.random.uuid()));
+    return state;
+  }
+
+  private void ticked(StandbyStatus newer) {
+    boolean wasLoaded = isLoaded();
+    status = newer;
+    broker.node().sim.machines.ticked(broker.node(), newer);
+    if (isLoaded() != wasLoaded) {
+      broker.node().after(1, Scheduler.Kind.LOCAL, "loaded", broker::reportStandbys);
+    }
+  }
+
+  boolean isLoaded() {
+    return status != null && status.loaded();
+  }
+}

@@ -1,0 +1,125 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.common.Acl.Operation.READ;
+import static io.tidemark.common.Acl.Operation.WRITE;
+import static io.tidemark.common.Acl.Resource.TOPIC;
+import static io.tidemark.testkit.TestNodes.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.tidemark.common.Acl;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineException;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Callers outside of the cluster, and the sizes that a node's transport allows. */
+class MachineAccessTest {
+  @RegisterExtension
+  static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.singleNode().withSettings("tidemark.security.authorization = on");
+
+  /** Stores an event, and gives a reply, of these sizes. */
+  record Write(String padding, int eventBytes, int replyBytes) implements Command<String> {}
+
+  record Read(int bytes) implements Query<String> {}
+
+  record Writes() implements Query<Integer> {}
+
+  record Written(String text) {}
+
+  private static final MachineType<Written, Integer> TEXTS =
+      MachineType.<Written, Integer>of("texts", 0)
+          .withPartitions(1)
+          .onCommand(
+              Write.class,
+              (count, write, effect) ->
+                  effect
+                      .persist(new Written("e".repeat(write.eventBytes())))
+                      .thenReply(after -> "r".repeat(write.replyBytes()) + after))
+          .onQuery(Read.class, (count, read) -> "a".repeat(read.bytes()))
+          .onQuery(Writes.class, (count, query) -> count)
+          .onEvent(Written.class, (count, written) -> count + 1);
+
+  private static MachineRef inside(String id) {
+    return Machines.get(TIDEMARK.node(1)).init(TEXTS).refFor(id);
+  }
+
+  /** Also checks that a failure says that the call has changed nothing. */
+  private static ErrorCode errorOf(CompletionStage<?> call) {
+    Throwable failure = await(call.handle((it, e) -> e));
+    if (failure == null) {
+      return ErrorCode.NONE;
+    }
+    MachineException cause = assertInstanceOf(MachineException.class, failure.getCause());
+    assertFalse(cause.isOutcomeUnknown(), cause::getMessage);
+    return cause.error();
+  }
+
+  private static void allow(Acl.Operation operation) {
+    await(
+        TIDEMARK
+            .client()
+            .admin()
+            .acls()
+            .create(List.of(Acl.allow("User:ANONYMOUS", operation, TOPIC, TEXTS.topic()))));
+  }
+
+  @Test
+  void a_caller_outside_needs_read_for_queries_and_write_for_commands() {
+    await(inside("guarded").ask(new Write("", 1, 1)));
+    MachineRef outside =
+        Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(TEXTS).refFor("guarded");
+    assertEquals(ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorOf(outside.ask(new Writes())));
+
+    allow(READ);
+    Awaitility.await().until(() -> errorOf(outside.ask(new Writes())) == ErrorCode.NONE);
+    assertEquals(ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorOf(outside.ask(new Write("", 1, 1))));
+
+    allow(WRITE);
+    Awaitility.await().until(() -> errorOf(outside.ask(new Write("", 1, 1))) == ErrorCode.NONE);
+    assertEquals(2, await(outside.ask(new Writes())));
+  }
+
+  @Test
+  void a_command_an_event_or_an_answer_that_is_too_large_fails_only_its_call() {
+    MachineRef machine = inside("large");
+    int tooLarge = 1 << 20;
+
+    for (CompletionStage<?> call :
+        List.of(
+            machine.ask(new Write("p".repeat(tooLarge), 1, 1)),
+            machine.ask(new Write("", tooLarge, 1)),
+            machine.ask(new Write("", 1, tooLarge)),
+            machine.ask(new Read(tooLarge)))) {
+      assertEquals(ErrorCode.MESSAGE_TOO_LARGE, errorOf(call));
+    }
+    assertEquals("1", await(machine.ask(new Write("", 1, 0))));
+  }
+
+  @Test
+  void small_calls_with_large_results_need_many_batches_and_keep_their_order() {
+    MachineRef machine = inside("many");
+    int bytes = 80_000;
+
+    List<CompletionStage<String>> replies =
+        IntStream.range(0, 80).mapToObj(i -> machine.ask(new Write("", bytes, bytes))).toList();
+    List<CompletionStage<String>> answers =
+        IntStream.range(0, 80).mapToObj(i -> machine.ask(new Read(bytes + i))).toList();
+
+    for (int i = 0; i < 80; i++) {
+      assertEquals(String.valueOf(i + 1), await(replies.get(i)).substring(bytes));
+      assertEquals(bytes + i, await(answers.get(i)).length());
+    }
+  }
+}

@@ -1,0 +1,339 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.TestNodes.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.pattern.StatusReply;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.client.TopicException;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.machine.MachinesStatus;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineException;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
+
+/** Machines on three real nodes. The simulator checks their rules under many more faults. */
+class MachinesTest {
+  @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
+
+  record Add(long n) implements Command<Long> {}
+
+  record AddLater(long n, Duration delay) implements Command<Boolean> {}
+
+  record Fail(boolean withError) implements Command<Long> {}
+
+  record Block() implements Command<Boolean> {}
+
+  record Get() implements Query<Long> {}
+
+  record Added(long n) {}
+
+  record Note(String text) {}
+
+  record Notes(PMap<Integer, Note> all) {}
+
+  record Put(int number, Note note) implements Command<Optional<Note>> {}
+
+  record Count() implements Query<Integer> {}
+
+  private static final CountDownLatch BLOCKED = new CountDownLatch(1);
+  private static final CountDownLatch RELEASED = new CountDownLatch(1);
+  private static final MachineType<Added, Long> COUNTER = counter("counter");
+
+  private static MachineType<Added, Long> counter(String name) {
+    return MachineType.<Added, Long>of(name, 0L)
+        .withPartitions(1)
+        .onCommand(
+            Add.class,
+            (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(now -> now))
+        .onCommand(
+            AddLater.class,
+            (sum, add, effect) ->
+                effect
+                    .none()
+                    .startTimer("add", new Add(add.n()), add.delay())
+                    .thenReply(now -> true))
+        .onCommand(
+            Fail.class,
+            (sum, fail, effect) -> effect.persist(new Added(1)).thenReply(now -> fail(fail)))
+        .onCommand(Block.class, (sum, block, effect) -> effect.reply(block()))
+        .onQuery(Get.class, (sum, get) -> sum)
+        .onEvent(Added.class, (sum, added) -> sum + added.n());
+  }
+
+  private static long fail(Fail how) {
+    if (how.withError()) {
+      throw new StackOverflowError("as the test says");
+    }
+    throw new IllegalStateException("as the test says");
+  }
+
+  private static boolean block() {
+    BLOCKED.countDown();
+    try {
+      return RELEASED.await(2, TimeUnit.MINUTES);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static MachineSet on(int node, MachineType<?, ?> type) {
+    return Machines.get(TIDEMARK.node(node)).init(type);
+  }
+
+  private static MachineSet everywhere(MachineType<?, ?> type) {
+    on(2, type);
+    on(3, type);
+    return on(1, type);
+  }
+
+  private static MachinesStatus status(int node, MachineType<?, ?> type) {
+    return Node.of(TIDEMARK.node(node)).standbys().status().stream()
+        .filter(it -> it.topic().equals(type.topic()))
+        .map(it -> (MachinesStatus) it.state())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static MachineException failureOf(CompletionStage<?> call) {
+    return assertInstanceOf(MachineException.class, await(call.handle((it, e) -> e)).getCause());
+  }
+
+  private static List<Long> addAll(MachineRef counter, int count) {
+    return await(
+        Source.repeat(new Add(1))
+            .take(count)
+            .via(counter.flow(100))
+            .runWith(Sink.seq(), TIDEMARK.system()));
+  }
+
+  @Test
+  void each_node_and_a_caller_outside_run_commands_and_read_them() {
+    everywhere(COUNTER);
+    MachineRef outside =
+        Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(COUNTER).refFor("visits");
+
+    for (int node = 1; node <= 3; node++) {
+      MachineRef visits = on(node, COUNTER).refFor("visits");
+      assertEquals(2L * node - 1, await(visits.ask(new Add(1))));
+      assertEquals(2L * node - 1, await(visits.askLocal(new Get())));
+      assertEquals(2L * node, await(outside.ask(new Add(1))));
+      assertEquals(2L * node, await(visits.askLocal(new Get(), outside.position())));
+      assertEquals(2L * node, await(on(node % 3 + 1, COUNTER).refFor("visits").ask(new Get())));
+    }
+    assertEquals(0, await(outside.ask(new Add(-6))));
+    assertEquals(0, await(outside.ask(new Get())));
+  }
+
+  @Test
+  void a_read_follows_the_callers_earlier_commands_and_replies_reach_an_actor() {
+    MachineRef counter = everywhere(COUNTER).refFor("told");
+    List<Long> replies = new CopyOnWriteArrayList<>();
+    ActorRef<StatusReply<Long>> actor =
+        TIDEMARK
+            .system()
+            .systemActorOf(
+                Behaviors.<StatusReply<Long>>receiveMessage(
+                    reply -> {
+                      replies.add(reply.getValue());
+                      return Behaviors.same();
+                    }),
+                "replies",
+                Props.empty());
+
+    IntStream.range(0, 3).forEach(i -> counter.tell(new Add(1), actor));
+
+    assertEquals(3, await(counter.ask(new Get())));
+    Awaitility.await().until(() -> replies.equals(List.of(1L, 2L, 3L)));
+  }
+
+  @Test
+  void an_idempotency_key_gives_another_caller_the_first_reply() {
+    assertEquals(5, await(everywhere(COUNTER).refFor("paid").ask(new Add(5), "order-1")));
+
+    assertEquals(5, await(on(2, COUNTER).refFor("paid").ask(new Add(5), "order-1")));
+    assertEquals(10, await(on(2, COUNTER).refFor("paid").ask(new Add(5), "order-2")));
+  }
+
+  @Test
+  void a_watch_sees_the_event_of_a_timer() {
+    MachineRef counter = everywhere(COUNTER).refFor("watched");
+    List<Long> seen = new CopyOnWriteArrayList<>();
+    var watch = counter.watch(new Get()).take(2).runForeach(seen::add, TIDEMARK.system());
+    Awaitility.await().until(() -> !seen.isEmpty());
+
+    await(counter.ask(new AddLater(7, Duration.ofMillis(20))));
+
+    await(watch);
+    assertEquals(List.of(0L, 7L), seen);
+  }
+
+  @Test
+  void a_handler_that_throws_fails_only_its_command_and_the_error_names_it() {
+    MachineRef counter = everywhere(COUNTER).refFor("faulty");
+
+    for (boolean withError : List.of(false, true)) {
+      MachineException failure = failureOf(counter.ask(new Fail(withError)));
+
+      assertEquals(ErrorCode.HANDLER_FAILED, failure.error());
+      assertFalse(failure.isOutcomeUnknown());
+      assertTrue(
+          failure
+              .getMessage()
+              .matches("Fail to machine 'faulty' of type 'counter' .*as the test says.*"),
+          failure::getMessage);
+    }
+    assertEquals(1, await(counter.ask(new Add(1))));
+  }
+
+  @Test
+  void a_handler_that_blocks_disturbs_no_other_type_and_its_outcome_is_unknown() throws Exception {
+    MachineRef blocking = everywhere(counter("blocking")).refFor("a");
+    await(blocking.ask(new Add(1)));
+
+    CompletionStage<Boolean> blocked = blocking.ask(new Block());
+    assertTrue(BLOCKED.await(1, TimeUnit.MINUTES));
+    MachineException late = failureOf(blocking.withTimeout(Duration.ofMillis(200)).ask(new Add(1)));
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, late.error());
+    assertTrue(late.isOutcomeUnknown());
+    assertEquals(1, await(everywhere(COUNTER).refFor("beside").ask(new Add(1))));
+    RELEASED.countDown();
+    assertTrue(await(blocked));
+  }
+
+  @Test
+  void idle_machines_leave_the_heap_and_come_back_from_the_log() {
+    int count = Integer.getInteger("tidemark.machines.count", 300);
+    MachineType<Added, Long> many = counter("many").withMaxInMemory(Math.max(10, count / 100));
+    MachineSet set = everywhere(many);
+
+    for (long round = 1; round <= 2; round++) {
+      long expected = round;
+      int right =
+          Source.range(1, count)
+              .mapAsync(
+                  2_000,
+                  id -> set.refFor("m" + id).ask(new Add(id)).thenApply(it -> it == expected * id))
+              .runFold(0, (sum, isRight) -> sum + (isRight ? 1 : 0), TIDEMARK.system())
+              .toCompletableFuture()
+              .join();
+      assertEquals(count, right);
+    }
+
+    for (int node = 1; node <= 3; node++) {
+      int id = node;
+      assertEquals(2, await(on(id, many).refFor("m1").ask(new Get())));
+      Awaitility.await().ignoreExceptions().until(() -> status(id, many).machines() == count);
+      assertEquals(Math.max(10, count / 100), status(id, many).inMemory());
+    }
+  }
+
+  @Test
+  void a_topic_of_machines_rejects_what_could_lose_their_state() {
+    await(everywhere(COUNTER).refFor("any").ask(new Get()));
+    TidemarkAdmin admin = TIDEMARK.client().admin();
+
+    for (CompletionStage<?> change :
+        List.of(
+            admin.alterTopicConfigs(COUNTER.topic(), Map.of("cleanup-policy", "delete"), List.of()),
+            admin.alterTopicConfigs(
+                COUNTER.topic(), Map.of("unclean-leader-election", "true"), List.of()),
+            admin.createPartitions(COUNTER.topic(), 2, List.of()))) {
+      assertInstanceOf(TopicException.class, await(change.handle((it, e) -> e)).getCause());
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void commands_run_once_and_in_order_while_the_leader_is_killed() {
+    MachineType<Added, Long> type = counter("killed");
+    await(everywhere(type).refFor("a").ask(new Get()));
+    TIDEMARK.awaitInSync(type.topic());
+    int leader = TIDEMARK.leader(type.topic(), 0);
+    MachineRef counter = on(leader % 3 + 1, type).refFor("a");
+
+    var sums = CompletableFuture.supplyAsync(() -> addAll(counter, 10_000));
+    await(counter.watch(new Get()).filter(it -> it > 0).runWith(Sink.head(), TIDEMARK.system()));
+    TIDEMARK.kill(leader);
+
+    assertEquals(LongStream.rangeClosed(1, 10_000).boxed().toList(), await(sums));
+    TIDEMARK.restart(leader);
+    assertEquals(
+        10_000, await(on(leader, type).refFor("a").askLocal(new Get(), counter.position())));
+    TIDEMARK.awaitInSync(type.topic());
+  }
+
+  @Test
+  @Tag("long")
+  void a_state_larger_than_a_record_frees_the_log_and_is_restored_from_its_chunks() {
+    MachineType<Put, Notes> type =
+        MachineType.<Put, Notes>of("notes", new Notes(HashTreePMap.empty()))
+            .withPartitions(1)
+            .onCommand(
+                Put.class,
+                (notes, put, effect) ->
+                    effect
+                        .persist(put)
+                        .thenReply(after -> Optional.ofNullable(notes.all().get(put.number()))))
+            .onQuery(Count.class, (notes, count) -> notes.all().size())
+            .onEvent(
+                Put.class, (notes, put) -> new Notes(notes.all().plus(put.number(), put.note())));
+    MachineRef notes = everywhere(type).refFor("a");
+    Note note = new Note("x".repeat(100_000));
+    for (int i = 0; i < 100; i++) {
+      assertEquals(
+          Optional.of(note).filter(it -> await(notes.ask(new Count())) == 20),
+          await(notes.ask(new Put(i % 20, note))));
+    }
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                await(TIDEMARK.client().admin().compact(type.topic())).remainingBytes()
+                    < 3 * 7_000_000);
+
+    int follower = TIDEMARK.leader(type.topic(), 0) % 3 + 1;
+    TIDEMARK.stop(follower);
+    TIDEMARK.restart(follower);
+    on(follower, type);
+
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .until(() -> status(follower, type).inMemory() == 1);
+    TIDEMARK.awaitInSync(type.topic());
+    assertEquals(20, await(on(follower, type).refFor("a").askLocal(new Count())));
+    assertEquals(Map.of(), status(follower, type).problems());
+  }
+}
