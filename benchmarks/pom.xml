@@ -28,6 +28,18 @@
       <artifactId>tidemark-entities</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <!-- A client of "bench chaos". -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>${kafka.protocol.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- For the agent that injects faults. Distributed Data brings this version along. -->
     <dependency>
       <groupId>org.ow2.asm</groupId>

@@ -28,6 +28,7 @@ import picocli.CommandLine.Command;
       ReadCommand.class,
       TransactionsCommand.class,
       FailoverCommand.class,
+      ChaosCommand.class,
       DamageCommand.class,
       AttackCommand.class,
       EntitiesFailoverCommand.class,

@@ -3,13 +3,14 @@ package io.tidemark.bench;
 import io.tidemark.bench.accounts.AccountLoad;
 import io.tidemark.bench.accounts.AccountStore;
 import io.tidemark.bench.accounts.Accounts;
+import io.tidemark.bench.faults.NodeFaults;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -31,10 +32,8 @@ import picocli.CommandLine.Option;
 final class EntitiesFailoverCommand implements Callable<Integer> {
   private static final int MAX_ACCOUNTS = 10_000;
   private static final int MAX_RATE = 20_000;
-  private static final int MAX_MINUTES = 10_000;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(300);
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
-  private static final long FAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final double MILLI = 1e6;
   private static final String MOST = "backMaxMs";
 
@@ -77,18 +76,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       description = "Deposits a second, about (default: ${DEFAULT-VALUE}).")
   private int rate = 500;
 
-  @Option(
-      names = "--minutes",
-      paramLabel = "N",
-      description = "Goes on for so long with random faults of random nodes, two a minute.")
-  private int minutes;
-
-  @Option(
-      names = "--seed",
-      paramLabel = "N",
-      description = "Chooses the random faults (default: another one each time, which is printed).")
-  private long seed = System.nanoTime();
-
+  private final Map<Integer, NodeFaults> faults = new HashMap<>();
   private AccountStore store;
   private double stayed;
 
@@ -100,22 +88,16 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     require("--by", by, List.of("tidemark", "akka", "both"));
     cluster.require("--accounts", accounts, 3, MAX_ACCOUNTS);
     cluster.require("--rate", rate, 1, MAX_RATE);
-    cluster.require("--minutes", minutes, 0, MAX_MINUTES);
     Map<String, Object> parameters = new LinkedHashMap<>();
-    if (minutes > 0) {
-      parameters.put("minutes", minutes);
-      parameters.put("seed", seed);
-    } else {
-      parameters.put("fault", fault);
-      parameters.put("node", node);
-    }
+    parameters.put("fault", fault);
+    parameters.put("node", node);
     parameters.put("by", by);
     parameters.put("accounts", accounts);
     parameters.put("rate", rate);
     cluster.addTo(parameters);
     try (AccountStore opened = new AccountStore()) {
       store = opened;
-      return Runs.execute(cluster, parameters, settings(by), this::measure);
+      return Runs.execute(cluster, parameters, nodeOptions(by), this::measure);
     }
   }
 
@@ -125,12 +107,22 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
         "%s %s; allowed: %s".formatted(option, value, String.join(", ", allowed)));
   }
 
+  private BenchCluster.NodeOptions nodeOptions(String means) {
+    return (nodes, id) -> {
+      List<String> all = settings(means);
+      if (fault.equals("cut")) {
+        faults.put(id, new NodeFaults(nodes.directoryOf(id)).withLinks());
+        all.addAll(faults.get(id).jvmOptions());
+      }
+      return all;
+    };
+  }
+
   private List<String> settings(String means) {
     List<String> all = new ArrayList<>();
     // The nodes are seconds old: their optimizing compilers would take the cores during the fault.
     all.add("-XX:TieredStopAtLevel=1");
     all.add("-D" + Accounts.STORE + "=" + store.port());
-    all.add("-Dakka.remote.artery.advanced.test-mode=on");
     if (means.equals("akka")) {
       all.add("-Dconfig.resource=accounts-akka.conf");
       all.add("-Dakka.cluster.gossip-interval=1s");
@@ -153,8 +145,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       bench.nodes().killAll();
       bench.progress().report("the same with Akka's split-brain resolver and its defaults");
       Figures akka =
-          BenchCluster.run(
-              cluster, (nodes, id) -> settings("akka"), bench.progress(), this::measureOne);
+          BenchCluster.run(cluster, nodeOptions("akka"), bench.progress(), this::measureOne);
       double most = akka.byName().get(MOST).value();
       akka.faults().forEach(it -> bench.progress().report("with Akka's defaults: " + it));
       figures
@@ -169,36 +160,13 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     AccountLoad load =
         new AccountLoad(
             bench.processes().system().classicSystem(), bench.nodes().addresses(), accounts, rate);
-    List<Double> back = new ArrayList<>();
-    stayed = 0;
-    if (minutes == 0) {
-      failOnce(bench, load, EntityFault.valueOf(fault.toUpperCase(Locale.ROOT)), null, back);
-    } else {
-      Random random = new Random(seed);
-      long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
-      while (System.nanoTime() < until) {
-        long nextAt = System.nanoTime() + FAULT_NANOS;
-        EntityFault next = EntityFault.values()[random.nextInt(EntityFault.values().length)];
-        failOnce(bench, load, next, 1 + random.nextInt(BenchCluster.NODES), back);
-        bench.pauseUntil(nextAt);
-        bench
-            .progress()
-            .report(
-                "so far: %d deposits, %d wrong writes, overlap %d (%d sent earlier)"
-                    .formatted(
-                        load.deposits(),
-                        store.wrong(),
-                        load.overlaps() + store.overlaps(),
-                        load.delayed()));
-      }
-    }
+    double[] sorted = failOnce(bench, load);
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
     long lost = load.stop(store) + store.wrong();
     long overlap = load.overlaps() + store.overlaps();
     if (lost == 0) {
       bench.progress().report("all %,d balances are right".formatted(accounts));
     }
-    double[] sorted = back.stream().mapToDouble(Double::doubleValue).sorted().toArray();
     return new Figures()
         .add("backP50Ms", "accounts back after, p50, ms", Window.median(sorted), 0)
         .add(MOST, "accounts back after, max, ms", sorted[sorted.length - 1], 0)
@@ -212,12 +180,9 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
         .faultIf(lost > 0, lost + " deposits were lost or made twice");
   }
 
-  /**
-   * @param chosen null for the one that the options name
-   */
-  private void failOnce(
-      BenchCluster bench, AccountLoad load, EntityFault next, Integer chosen, List<Double> back)
-      throws Exception {
+  /** Returns after how many milliseconds each account of the node was back, the shortest first. */
+  private double[] failOnce(BenchCluster bench, AccountLoad load) throws Exception {
+    EntityFault next = EntityFault.valueOf(fault.toUpperCase(Locale.ROOT));
     await(bench, "accounts on all nodes", () -> load.owners().size() == BenchCluster.NODES);
     int controller =
         bench
@@ -228,21 +193,20 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
                 it -> it.controllerId() > 0 && it.unfenced().size() == BenchCluster.NODES)
             .controllerId();
     int other = controller % BenchCluster.NODES + 1;
-    int failing = chosen != null ? chosen : node.equals("controller") ? controller : other;
+    int failing = node.equals("controller") ? controller : other;
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
 
     String address = bench.nodes().addresses().get(failing - 1);
     // On a busy machine, the node may have lost its session and its accounts meanwhile.
     await(bench, "accounts on node " + failing, () -> mark(load, address));
     long failedAt = System.nanoTime();
-    next.injectFault(bench, load, failing);
+    next.injectFault(bench, faults, failing);
     await(
         bench,
         "accounts of node " + failing + " on other nodes",
         () -> Arrays.stream(load.backAt()).allMatch(at -> at != 0));
     double[] times =
-        Arrays.stream(load.backAt()).mapToDouble(at -> (at - failedAt) / MILLI).toArray();
-    Arrays.stream(times).forEach(back::add);
+        Arrays.stream(load.backAt()).mapToDouble(at -> (at - failedAt) / MILLI).sorted().toArray();
     bench
         .progress()
         .report(
@@ -254,8 +218,9 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
                     times.length,
                     Window.median(times),
                     Arrays.stream(times).max().orElse(0)));
-    stayed = Math.max(stayed, load.longestStay() / MILLI);
-    next.end(bench, load, failing);
+    stayed = load.longestStay() / MILLI;
+    next.end(bench, faults, failing);
+    return times;
   }
 
   private boolean mark(AccountLoad load, String address) {

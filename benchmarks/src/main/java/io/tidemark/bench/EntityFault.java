@@ -1,22 +1,22 @@
 package io.tidemark.bench;
 
-import io.tidemark.bench.accounts.AccountLoad;
+import io.tidemark.bench.faults.NodeFaults;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
 
 /** How a node with entities fails, and comes back. */
 enum EntityFault {
   /** The process is killed. */
   KILL {
     @Override
-    void injectFault(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+        throws InterruptedException {
       bench.nodes().kill(node);
     }
 
     @Override
-    void end(BenchCluster bench, AccountLoad load, int node) throws IOException {
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws IOException {
       bench.nodes().start(node);
     }
   },
@@ -24,26 +24,34 @@ enum EntityFault {
   /** The node stops in order, as in a rolling restart. */
   STOP {
     @Override
-    void injectFault(BenchCluster bench, AccountLoad load, int node) throws InterruptedException {
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+        throws InterruptedException {
       bench.nodes().stop(node);
     }
 
     @Override
-    void end(BenchCluster bench, AccountLoad load, int node) throws Exception {
-      KILL.end(bench, load, node);
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception {
+      KILL.end(bench, faults, node);
     }
   },
 
   /** The node and the others cannot reach each other; this process and the store reach all. */
   CUT {
     @Override
-    void injectFault(BenchCluster bench, AccountLoad load, int node) {
-      network(bench, load, node, true);
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) {
+      List<Integer> ports = bench.nodes().portsOf(node);
+      faults.forEach(
+          (id, other) -> {
+            if (id != node) {
+              faults.get(node).cutLink(ports, other, bench.nodes().portsOf(id));
+              other.cutLink(bench.nodes().portsOf(id), faults.get(node), ports);
+            }
+          });
     }
 
     @Override
-    void end(BenchCluster bench, AccountLoad load, int node) {
-      network(bench, load, node, false);
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) {
+      faults.values().forEach(NodeFaults::heal);
     }
   },
 
@@ -52,38 +60,25 @@ enum EntityFault {
     private static final long NANOS = 10_000_000_000L;
 
     @Override
-    void injectFault(BenchCluster bench, AccountLoad load, int node) throws Exception {
-      signal(bench, node, "STOP");
+    void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+        throws Exception {
+      bench.nodes().pause(node);
       struckAt = System.nanoTime();
     }
 
     @Override
-    void end(BenchCluster bench, AccountLoad load, int node) throws Exception {
+    void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception {
       bench.pauseUntil(struckAt + NANOS);
-      signal(bench, node, "CONT");
+      bench.nodes().resume(node);
     }
   };
 
   /** One node fails at a time. */
   long struckAt;
 
-  abstract void injectFault(BenchCluster bench, AccountLoad load, int node) throws Exception;
+  abstract void injectFault(BenchCluster bench, Map<Integer, NodeFaults> faults, int node)
+      throws Exception;
 
   /** The node can come back. */
-  abstract void end(BenchCluster bench, AccountLoad load, int node) throws Exception;
-
-  private static void network(BenchCluster bench, AccountLoad load, int node, boolean cut) {
-    List<String> others = new ArrayList<>(bench.nodes().addresses());
-    String address = others.remove(node - 1);
-    load.network(address, cut, others);
-    others.forEach(other -> load.network(other, cut, List.of(address)));
-  }
-
-  private static void signal(BenchCluster bench, int node, String signal) throws Exception {
-    String process = String.valueOf(bench.nodes().process(node).pid());
-    Process kill = new ProcessBuilder("kill", "-" + signal, process).start();
-    if (!kill.waitFor(10, TimeUnit.SECONDS) || kill.exitValue() != 0) {
-      throw new IllegalStateException("cannot send SIG%s to node %d".formatted(signal, node));
-    }
-  }
+  abstract void end(BenchCluster bench, Map<Integer, NodeFaults> faults, int node) throws Exception;
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,6 +62,34 @@ class BenchTest {
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
     assertTrue(bench.json().get("largestLogMb").doubleValue() > 0, bench::output);
+    bench.assertNothingLeft();
+  }
+
+  @Test
+  void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
+    Path output = dir.resolve("chaos");
+    CommandLineProcess bench =
+        start("chaos --plant --seconds 1 --faults none --max-stall 1 --output " + output);
+
+    assertEquals(1, bench.awaitExit(), () -> bench.output() + bench.error());
+    for (String fault :
+        List.of(
+            "native: lost",
+            "native: duplicates",
+            "native: reordered",
+            "groups: missed",
+            "kafka: duplicates",
+            "transactions: unexpected",
+            "transactions: partial",
+            "compaction: stale",
+            "entities: overlap",
+            "entities: lost",
+            "cluster: healthyNodesEnded",
+            "a stall of")) {
+      assertTrue(bench.output().contains("FAULT: " + fault), () -> bench.output() + bench.error());
+    }
+    assertTrue(bench.json().get("longestStallMs").intValue() > 0, bench::output);
+    assertTrue(Files.readString(output.resolve("chaos.svg")).contains("<circle"));
     bench.assertNothingLeft();
   }
 

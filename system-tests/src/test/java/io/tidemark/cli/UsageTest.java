@@ -64,6 +64,7 @@ class UsageTest {
         "bench latency --flush never | --flush never; allowed: each-commit, os",
         "bench latency --runs 0 | --runs 0; allowed: 1 to 100",
         "bench failover --kill follower | --kill follower; allowed: leader, controller, both",
+        "bench chaos --faults kill,fire | --faults fire; allowed: kill, restart, pause",
         "bench budget --works all | --works all; allowed: lone, batches",
         "bench damage --every 0 | --every 0; allowed: 1 to 86400",
         "bench entities-failover --fault fire | --fault fire; allowed: kill, cut, suspend",

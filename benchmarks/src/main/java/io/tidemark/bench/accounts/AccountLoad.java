@@ -21,6 +21,14 @@ public final class AccountLoad {
   private static final long RETRY_NANOS = 100_000_000;
   private static final Duration TICK = Duration.ofMillis(10);
 
+  /** Hears of each acknowledged deposit. */
+  public interface Listener {
+    /**
+     * @param begunAt of its first attempt, in the time of {@link System#nanoTime}
+     */
+    void deposited(int account, long begunAt);
+  }
+
   private static final class Account {
     private final String id;
     private long number = 1;
@@ -29,9 +37,10 @@ public final class AccountLoad {
     private long dueAt;
     private String owner = "";
     private final Set<String> former = new HashSet<>();
+    private final Incarnations incarnations = new Incarnations();
     private boolean moves;
     private long backAt;
-    private long takenAtMillis;
+    private long takenAt;
     private int nextNode;
 
     Account(int index) {
@@ -46,7 +55,9 @@ public final class AccountLoad {
   private final Account[] accounts;
   private final ActorRef actor;
   private final Set<String> failed = new HashSet<>();
+  private Listener listener = (account, begunAt) -> {};
   private long lost;
+  private long concurrent;
   private long overlaps;
   private long delayed;
   private long longestStay;
@@ -113,26 +124,30 @@ public final class AccountLoad {
     }
   }
 
-  /** {@code account number balance owner time}. */
+  /** {@code account number balance owner time incarnation}. */
   private synchronized void answered(String[] words, long now) {
-    Account account = accounts[Integer.parseInt(words[0].substring("account-".length()))];
+    int index = Integer.parseInt(words[0].substring("account-".length()));
+    Account account = accounts[index];
+    long answeredAt = Long.parseLong(words[4]);
+    concurrent += account.incarnations.overlaps(Long.parseLong(words[5]), answeredAt) ? 1 : 0;
     long number = Long.parseLong(words[1]);
     String owner = words[3];
     if (account.former.contains(owner)) {
       overlaps++;
-      delayed += Long.parseLong(words[4]) < account.takenAtMillis ? 1 : 0;
+      delayed += answeredAt - account.takenAt < 0 ? 1 : 0;
       return;
     }
     if (!owner.equals(account.owner) && failed.contains(account.owner)) {
       account.former.add(account.owner);
       account.backAt = now;
-      account.takenAtMillis = Long.parseLong(words[4]);
+      account.takenAt = answeredAt;
     }
     account.owner = owner;
     if (number == account.number) {
       long balance = Long.parseLong(words[2]);
       lost += balance < number ? 1 : 0;
       longestStay = account.moves ? longestStay : Math.max(longestStay, now - account.begunAt);
+      listener.deposited(index, account.begunAt);
       account.number = balance + 1;
       account.sentAt = 0;
       // Not in step with the other accounts: they would all send at the same moment.
@@ -194,6 +209,24 @@ public final class AccountLoad {
     return delayed;
   }
 
+  /** Answers that an actor gave after a later one had begun, whether or not its node failed. */
+  public synchronized long concurrentAnswers() {
+    return concurrent;
+  }
+
+  public synchronized void onDeposit(Listener newListener) {
+    listener = newListener;
+  }
+
+  /** Starts a second actor for the first account, here in the client. The checks must notice it. */
+  public void startSecondOwner(AccountStore store) {
+    StoreClient client = new StoreClient(store.port());
+    String id = accounts[0].id;
+    ((ExtendedActorSystem) system)
+        .systemActorOf(io.tidemark.bench.accounts.Account.props("second-owner", client), id)
+        .tell(id + " 0", actor);
+  }
+
   /** Deposits that were acknowledged. */
   public synchronized long deposits() {
     return Arrays.stream(accounts).mapToLong(account -> account.number - 1).sum();
@@ -207,12 +240,5 @@ public final class AccountLoad {
       lost += Math.max(0, account.number - 1 - store.balance(account.id));
     }
     return lost;
-  }
-
-  /** Has a node listen to these others no more, or again. */
-  public void network(String node, boolean cut, List<String> others) {
-    system
-        .actorSelection(Addresses.of(system, node) + Accounts.NETWORK_PATH)
-        .tell((cut ? "cut " : "heal ") + String.join(" ", others), ActorRef.noSender());
   }
 }

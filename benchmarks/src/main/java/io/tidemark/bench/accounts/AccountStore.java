@@ -22,6 +22,7 @@ public final class AccountStore implements AutoCloseable {
   private static final class Entry {
     private long balance;
     private String owner = "";
+    private long newestIncarnation = Long.MIN_VALUE;
 
     /** Of those that failed. */
     private final Set<String> former = new HashSet<>();
@@ -30,12 +31,25 @@ public final class AccountStore implements AutoCloseable {
   private final ServerSocket server;
   private final Map<String, Entry> entries = new HashMap<>();
   private final Set<String> replaced = new HashSet<>();
+  private boolean refusesFormerOwners;
   private long overlaps;
   private long wrong;
 
   public AccountStore() throws IOException {
     server = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
     start(this::accept, "account-store");
+  }
+
+  /**
+   * A store that drops the writes of an actor once a later one has loaded the account, as a journal
+   * does. A paused actor finishes a write that it has begun, and no lease can prevent that.
+   */
+  public static AccountStore refusingFormerOwners() throws IOException {
+    AccountStore store = new AccountStore();
+    synchronized (store) {
+      store.refusesFormerOwners = true;
+    }
+    return store;
   }
 
   public int port() {
@@ -75,8 +89,13 @@ public final class AccountStore implements AutoCloseable {
 
   private synchronized String answer(String[] words) {
     Entry entry = entries.computeIfAbsent(words[1], it -> new Entry());
+    long incarnation = Long.parseLong(words[words.length - 1]);
+    entry.newestIncarnation = Math.max(entry.newestIncarnation, incarnation);
     if (words[0].equals("load")) {
       return String.valueOf(entry.balance);
+    }
+    if (refusesFormerOwners && incarnation < entry.newestIncarnation) {
+      return "refused";
     }
     long balance = Long.parseLong(words[2]);
     String owner = words[3];

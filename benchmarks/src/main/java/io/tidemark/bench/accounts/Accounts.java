@@ -5,7 +5,6 @@ import akka.actor.Address;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import akka.actor.ExtensionIdProvider;
-import akka.actor.Props;
 import akka.cluster.Cluster;
 import akka.cluster.sharding.ClusterSharding;
 import akka.cluster.sharding.ClusterShardingSettings;
@@ -17,11 +16,10 @@ import akka.cluster.sharding.ShardRegion;
  */
 public final class Accounts extends AbstractExtensionId<Accounts.Region>
     implements ExtensionIdProvider {
-  /** The system property with the port of the {@link AccountStore}. */
+  /** The setting with the port of the {@link AccountStore}. */
   public static final String STORE = "accounts.store";
 
   static final String REGION_PATH = "/system/sharding/account";
-  static final String NETWORK_PATH = "/system/accounts-network";
   private static final int SHARDS = 30;
 
   /** There is nothing to be asked of it. */
@@ -44,11 +42,11 @@ public final class Accounts extends AbstractExtensionId<Accounts.Region>
                 self.getHost().orElse(""),
                 self.getPort().orElse(0),
                 cluster.selfUniqueAddress().longUid());
-    StoreClient store = new StoreClient(Integer.getInteger(STORE));
+    StoreClient store = new StoreClient(system.settings().config().getInt(STORE));
     ClusterSharding.get(system)
         .start(
             "account",
-            Props.create(Account.class, () -> new Account(owner, store)),
+            Account.props(owner, store),
             ClusterShardingSettings.create(system),
             new ShardRegion.HashCodeMessageExtractor(SHARDS) {
               @Override
@@ -56,7 +54,6 @@ public final class Accounts extends AbstractExtensionId<Accounts.Region>
                 return message.toString().substring(0, message.toString().indexOf(' '));
               }
             });
-    system.systemActorOf(Props.create(Network.class, Network::new), "accounts-network");
     return new Region();
   }
 }

@@ -1,0 +1,246 @@
+package io.tidemark.bench.chaos;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.tidemark.cli.local.NodeProcesses;
+import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.cli.local.Progress;
+import java.io.IOException;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * One run: it starts the loads, plays episodes of faults, and lets the loads check their history.
+ */
+public final class Chaos {
+  /**
+   * @param seconds no episode begins after this time
+   * @param recoverySeconds the time for the cluster and all loads to recover from an episode
+   * @param plants whether it breaks promises on purpose
+   */
+  public record Plan(
+      long seed, int seconds, List<FaultKind> kinds, int recoverySeconds, boolean plants) {}
+
+  private static final String CLUSTER = "cluster";
+  private static final long POLL_MILLIS = 20;
+  private static final long HEALTH_POLL_MILLIS = 250;
+  private static final long EMPTY_EPISODE_MILLIS = 10_000;
+
+  /** Longer than a session, so that a node which is about to be fenced does not pass as healthy. */
+  private static final long CALM_NANOS = MILLISECONDS.toNanos(2_500);
+
+  private static final long REPORT_NANOS = SECONDS.toNanos(10);
+  private static final int INTERVALS = 1_000;
+  private static final long MIN_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
+
+  private final Plan plan;
+  private final List<Load> loads;
+  private final NodeProcesses nodes;
+  private final Nemesis nemesis;
+  private final RunLog log = new RunLog();
+  private Progress progress;
+  private Health health;
+  private Resources.Source resources;
+
+  /** Prepares the nodes, which must not run yet. */
+  public Chaos(Plan plan, List<Load> loads, NodeProcesses nodes) throws IOException {
+    this.plan = plan;
+    this.loads = loads;
+    this.nodes = nodes;
+    this.nemesis = new Nemesis(nodes);
+    List<String> settings = new ArrayList<>();
+    for (Load load : loads) {
+      settings.add(load.nodeSettings());
+    }
+    settings.add("akka.extensions += \"" + Shutdowns.class.getName() + "\"");
+    nodes.withSettings(String.join("\n", settings));
+    nodes.withHostName();
+  }
+
+  public List<String> jvmOptions(int id) {
+    List<String> options = new ArrayList<>(nemesis.jvmOptions(id));
+    options.add("-Dtidemark.kafka.port=" + nodes.kafkaPortOf(id));
+    return options;
+  }
+
+  /** Also after {@link #run} has failed. */
+  public RunLog log() {
+    return log;
+  }
+
+  public void run(ProcessCluster cluster, Resources.Source source, Progress reports)
+      throws Exception {
+    progress = reports;
+    resources = source;
+    health = new Health(cluster, log.timelines);
+    log.start = System.nanoTime();
+    try {
+      start(cluster);
+      if (playEpisodes()) {
+        checkLoads();
+      }
+    } finally {
+      nemesis.close();
+    }
+  }
+
+  private void start(ProcessCluster cluster) throws Exception {
+    long interval = Math.max(MIN_INTERVAL_NANOS, SECONDS.toNanos(plan.seconds()) / INTERVALS);
+    for (Load load : loads) {
+      log.timelines.put(load.name(), new Timeline(System::nanoTime, interval));
+      load.start(cluster, log.timelines.get(load.name()));
+    }
+    if (!awaitRecovery("the start")) {
+      throw new IllegalStateException("the loads do not work even without faults");
+    }
+    log.timelines.values().forEach(Timeline::takeLongestStall);
+    nemesis.takeEnded();
+    log.start = System.nanoTime();
+    sampleResources();
+  }
+
+  /** Returns whether the cluster has recovered from each. */
+  private boolean playEpisodes() throws Exception {
+    if (plan.plants()) {
+      for (Load load : loads) {
+        load.plant();
+      }
+      nodes.process(1).destroyForcibly().waitFor();
+      if (!conclude(new Episode(List.of()))) {
+        return false;
+      }
+    }
+    Schedule schedule = new Schedule(plan.seed(), plan.kinds(), nodes.count());
+    while (log.secondsAt(System.nanoTime()) < plan.seconds()) {
+      Episode episode = schedule.next();
+      report(episode + "; the controller is on node " + health.controller());
+      play(episode);
+      if (!conclude(episode)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void play(Episode episode) throws Exception {
+    long start = System.nanoTime();
+    Map<Fault, Nemesis.Cure> cures = new HashMap<>();
+    long[] moments =
+        episode.faults().stream()
+            .flatMapToLong(it -> LongStream.of(it.startMs(), it.endMs()))
+            .distinct()
+            .sorted()
+            .toArray();
+    for (long moment : moments.length == 0 ? new long[] {EMPTY_EPISODE_MILLIS} : moments) {
+      superviseUntil(start + MILLISECONDS.toNanos(moment));
+      for (Fault fault : episode.faults()) {
+        if (fault.startMs() == moment) {
+          cures.put(fault, nemesis.inject(fault));
+        } else if (fault.endMs() == moment) {
+          cures.get(fault).apply();
+          long begun = start + MILLISECONDS.toNanos(fault.startMs());
+          log.spans.add(new RunLog.Span(fault, begun, System.nanoTime()));
+        }
+      }
+    }
+  }
+
+  /** Returns whether the cluster has recovered. */
+  private boolean conclude(Episode episode) throws Exception {
+    long healedAt = System.nanoTime();
+    boolean recovered = awaitRecovery(episode.toString());
+    Map<String, Long> stalls = new LinkedHashMap<>();
+    log.timelines.forEach(
+        (name, it) -> {
+          long stall = Math.max(it.takeLongestStall(), recovered ? 0 : it.openStall());
+          stalls.put(name, NANOSECONDS.toMillis(stall));
+        });
+    Set<Integer> ended = nemesis.takeEnded();
+    log.outcomes.add(new RunLog.Outcome(episode.hasOneSickNode(), stalls, ended));
+    log.findingsOf(CLUSTER)
+        .add(
+            Check.HEALTHY_NODES_ENDED,
+            episode.healthyAmong(ended),
+            "nodes %s ended after %s".formatted(ended, episode));
+    if (recovered) {
+      report(
+          "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s"
+              .formatted((System.nanoTime() - healedAt - CALM_NANOS) / 1e9, ended, stalls));
+      sampleResources();
+    }
+    log.end = System.nanoTime();
+    return recovered;
+  }
+
+  private boolean awaitRecovery(String cause) throws Exception {
+    long start = System.nanoTime();
+    long calmSince = start;
+    long reportedAt = start;
+    String problem = "";
+    while (calmSince - start < SECONDS.toNanos(plan.recoverySeconds())) {
+      long now = System.nanoTime();
+      String found = nemesis.supervise() ? health.problem(start) : "a node is down";
+      if (found != null) {
+        if (now - reportedAt >= REPORT_NANOS) {
+          reportedAt = now;
+          report("  waiting: " + found);
+        }
+        problem = found;
+        calmSince = System.nanoTime();
+      } else if (now - calmSince >= CALM_NANOS && health.haveLoadsWorkedSince(calmSince)) {
+        return true;
+      } else if (now - calmSince >= SECONDS.toNanos(plan.recoverySeconds())) {
+        problem = health.problem(calmSince);
+        break;
+      }
+      superviseUntil(now + MILLISECONDS.toNanos(HEALTH_POLL_MILLIS));
+    }
+    String text = "%s, %d s after %s".formatted(problem, plan.recoverySeconds(), cause);
+    report("  not recovered: " + text);
+    log.findingsOf(CLUSTER).add(Check.STUCK, 1, text);
+    return false;
+  }
+
+  private void superviseUntil(long time) throws IOException, InterruptedException {
+    do {
+      nemesis.supervise();
+      MILLISECONDS.sleep(POLL_MILLIS);
+    } while (System.nanoTime() - time < 0);
+  }
+
+  private void sampleResources() throws Exception {
+    for (int id = 1; id <= nodes.count(); id++) {
+      log.resources.add(resources.of(id));
+    }
+    log.end = System.nanoTime();
+  }
+
+  private void checkLoads() {
+    for (Load load : loads) {
+      try {
+        load.stopAndCheck(log.findingsOf(load.name()));
+      } catch (Exception e) {
+        log.findingsOf(load.name()).add(Check.STUCK, 1, "the check failed with " + e);
+      }
+    }
+    Set<Integer> ended = nemesis.takeEnded();
+    log.findingsOf(CLUSTER)
+        .add(
+            Check.HEALTHY_NODES_ENDED, ended.size(), "nodes " + ended + " ended during the checks");
+  }
+
+  /** With the time of day, as in the nodes' logs. */
+  private void report(String text) {
+    progress.report(
+        "%1$tT.%1$tL %2$4.0f s  %3$s"
+            .formatted(LocalTime.now(), log.secondsAt(System.nanoTime()), text));
+  }
+}

@@ -1,0 +1,33 @@
+package io.tidemark.bench.chaos;
+
+import java.util.Set;
+
+/**
+ * One fault of an {@link Episode}.
+ *
+ * @param peer the other end of a link, which gets nothing from the node; otherwise unused
+ * @param amountMs the delay of a flush or a look-up, or the jump of the clock; otherwise unused
+ * @param startMs from the start of the episode
+ * @param endMs the same
+ */
+record Fault(FaultKind kind, int node, int peer, long amountMs, long startMs, long endMs) {
+  Set<Integer> nodes() {
+    return kind.part() == FaultKind.Part.LINK ? Set.of(node, peer) : Set.of(node);
+  }
+
+  /** Short enough for the chart. */
+  String label() {
+    return switch (kind) {
+      case CUT -> "cut %d-%d".formatted(node, peer);
+      case CUT_ONE_WAY -> "cut %d>%d".formatted(node, peer);
+      case SLOW_DISK, SLOW_DNS -> "%s %d (%d ms)".formatted(kind, node, amountMs);
+      case CLOCK_JUMP -> "%s %d (%+d s)".formatted(kind, node, amountMs / 1_000);
+      case KILL, RESTART, PAUSE, HANGING_DISK, FULL_DISK, BLOCKED_DISPATCHER -> kind + " " + node;
+    };
+  }
+
+  @Override
+  public String toString() {
+    return "%s for %.1f s".formatted(label(), (endMs - startMs) / 1e3);
+  }
+}

@@ -1,0 +1,64 @@
+package io.tidemark.bench.chaos;
+
+import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.client.TopicDescription;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Finds out whether the cluster and the loads have recovered. */
+final class Health {
+  private static final long ANSWER_SECONDS = 2;
+
+  private final ProcessCluster cluster;
+  private final Map<String, Timeline> timelines;
+  private int controller = -1;
+
+  Health(ProcessCluster cluster, Map<String, Timeline> timelines) {
+    this.cluster = cluster;
+    this.timelines = timelines;
+  }
+
+  /** At the last look. */
+  int controller() {
+    return controller;
+  }
+
+  /** Null if all nodes serve, all replicas are in sync, and all loads have worked since then. */
+  String problem(long since) throws InterruptedException {
+    try {
+      TopicDescription nodes = answer(cluster.client().describeTopic(null));
+      controller = nodes.controllerId();
+      if (controller < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
+        return "the controller is %d, and nodes %s serve".formatted(controller, nodes.unfenced());
+      }
+      for (String topic : answer(cluster.client().admin().listTopics()).keySet()) {
+        if (answer(cluster.client().describeTopic(topic)).partitions().stream()
+            .anyMatch(it -> it.leader() < 0 || it.isr().size() < it.replicas().size())) {
+          return "a replica of " + topic + " is not in sync";
+        }
+      }
+    } catch (ExecutionException | TimeoutException e) {
+      return "the cluster does not describe itself: " + e;
+    }
+    return haveLoadsWorkedSince(since) ? null : "the loads " + stalled(since) + " stall";
+  }
+
+  boolean haveLoadsWorkedSince(long time) {
+    return stalled(time).isEmpty();
+  }
+
+  private List<String> stalled(long since) {
+    return timelines.keySet().stream()
+        .filter(it -> !timelines.get(it).hasWorkedSince(since))
+        .toList();
+  }
+
+  private static <T> T answer(CompletionStage<T> stage)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return stage.toCompletableFuture().get(ANSWER_SECONDS, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,69 @@
+package io.tidemark.bench.chaos;
+
+import static io.tidemark.bench.chaos.NumberedTopic.PARTITIONS;
+import static io.tidemark.cli.local.BlockingCalls.await;
+
+import akka.stream.javadsl.Sink;
+import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.Producer;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.TopicPartition;
+import java.time.Duration;
+import java.util.stream.IntStream;
+
+/**
+ * An idempotent producer, and a consumer of all partitions that is never restarted. The latency is
+ * that of the acknowledgement.
+ */
+final class NativeLoad implements Load {
+  private NumberedTopic topic;
+  private Producer<String, String> producer;
+  private Repeater writer;
+  private Consumer.DrainingControl<?> reader;
+
+  @Override
+  public String name() {
+    return "native";
+  }
+
+  @Override
+  public void start(ProcessCluster cluster, Timeline timeline) throws Exception {
+    topic = new NumberedTopic(cluster, name());
+    producer = Producer.create(NumberedTopic.producerSettings(cluster));
+    writer = new Repeater(name(), Duration.ofMillis(40), () -> write(timeline));
+    TopicPartition[] all =
+        IntStream.range(0, PARTITIONS)
+            .mapToObj(it -> new TopicPartition(name(), it))
+            .toArray(TopicPartition[]::new);
+    reader =
+        Consumer.plainSource(
+                NumberedTopic.consumerSettings(cluster), Subscriptions.assignmentFromEarliest(all))
+            .toMat(Sink.foreach(topic::delivered), Consumer::createDrainingControl)
+            .run(cluster.system());
+  }
+
+  private synchronized void write(Timeline timeline) {
+    IntStream.range(0, PARTITIONS)
+        .forEach(it -> topic.sendNext(producer, it, sentAt -> timeline.succeeded(it, sentAt)));
+  }
+
+  /** Acknowledges a record that is not written, writes one twice, and swaps two. */
+  @Override
+  public synchronized void plant() throws Exception {
+    topic.history(0).acknowledged(topic.history(0).next(), 0);
+    int first = topic.history(1).next();
+    int second = topic.history(1).next();
+    for (int number : new int[] {second, first, first}) {
+      await(producer.send(topic.record(1, number)));
+    }
+  }
+
+  @Override
+  public void stopAndCheck(Findings findings) throws Exception {
+    writer.stop();
+    await(producer.close());
+    topic.check(findings);
+    await(reader.drainAndShutdown());
+  }
+}
