@@ -42,11 +42,9 @@ spec:
             - name: INDEX
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
-            # With ready-in-sync, a rolling update waits for the replicas of each pod.
             - name: JDK_JAVA_OPTIONS
               value: >-
                 -Xmx1g
-                -Dtidemark.management.ready-in-sync=on
                 -Dtidemark.management.principal=operator
                 -Dakka.management.http.bind-hostname=0.0.0.0
           args:

@@ -11,6 +11,7 @@ tests:
       - {series: 'tidemark_partitions_under_min_isr{instance="a"}', values: '0x720'}
       - {series: 'tidemark_partitions_under_replicated{instance="a"}', values: '0x720'}
       - {series: 'tidemark_brokers_fenced{instance="a"}', values: '0x720'}
+      - {series: 'tidemark_voter_waiting{instance="a"}', values: '0x720'}
       - {series: 'tidemark_leader_elections_unclean_total{instance="a"}', values: '0x720'}
       - {series: 'tidemark_isr_shrinks_total{instance="a"}', values: '0x720'}
       - {series: 'tidemark_disk_free_bytes{instance="a"}', values: '50x720'}
@@ -31,6 +32,7 @@ tests:
       - {eval_time: 700m, alertname: TidemarkPartitionsUnderMinIsr, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsUnderReplicated, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkNodeDown, exp_alerts: []}
+      - {eval_time: 700m, alertname: TidemarkVoterLost, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkUncleanElection, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkIsrUnstable, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkDiskAlmostFull, exp_alerts: []}
@@ -127,3 +129,9 @@ tests:
       - {series: 'tidemark_compaction_overdue_seconds{instance="a"}', values: '0+60x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkCompactionOverdue", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkVoterLost
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_voter_waiting{instance="a"}', values: '1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkVoterLost", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}

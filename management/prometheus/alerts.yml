@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: '{{ $value }} nodes are down'
           description: Start them again. Unregister a node that was removed for good.
+      - alert: TidemarkVoterLost
+        expr: sum(tidemark_voter_waiting) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} voters have a new directory, and do not vote yet'
+          description: Stop no other voter. Check that the node reaches the controller, and that the other voters run.
       - alert: TidemarkUncleanElection
         expr: sum(increase(tidemark_leader_elections_unclean_total[10m])) > 0
         labels: {severity: critical}

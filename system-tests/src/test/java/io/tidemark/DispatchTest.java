@@ -60,6 +60,10 @@ class DispatchTest {
               "CheckCompaction CheckRetention Clean FindAndAnswer ForgetPeer Forward ProposeIsr Verify"
                   + " WalkAndAnswer"),
           new Exemption(
+              "DirectoryGate Verdict",
+              "ControllerReplica does the first; the second needs nothing",
+              "Accept Drop"),
+          new Exemption(
               "DiskWork BrokerEffect",
               "refused: BrokerNode does the others",
               "Answer AskController Left Refused Remove Report Stop TakeView"),
@@ -110,7 +114,8 @@ class DispatchTest {
               "AlterAcls AlterPartition AlterPartitionReassignment AlterTopicConfigs"
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
-                  + " InitProducerId ListAcls RegisterBroker ReportReplicas"),
+                  + " InitProducerId ListAcls RegisterBroker ReportReplicas"
+                  + " ActivateBroker AlterSettings ReportDisk UnpinTopic"),
           new Exemption(
               "QuorumTransport QuorumEffect",
               "ControllerReplica does the others",

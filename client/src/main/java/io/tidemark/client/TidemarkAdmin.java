@@ -176,11 +176,34 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Starts to move all replicas of a broker to other brokers. Topics that are created while it
-   * still runs may use it again.
+   * Starts to move a broker's replicas and its vote to other brokers. It gets no new ones, also
+   * after a restart. Fails when too few brokers would be left for a partition's replicas.
    */
   public CompletionStage<Void> drainBroker(int brokerId) {
     return change(null, new DrainBroker(brokerId));
+  }
+
+  /** Undoes {@link #drainBroker}: the broker gets its share of replicas again. */
+  public CompletionStage<Void> activateBroker(int brokerId) {
+    return change(null, new ControllerRequest.ActivateBroker(brokerId));
+  }
+
+  /** The controller starts no moves of replicas until {@link #resumeMoves}. Running ones finish. */
+  public CompletionStage<Void> pauseMoves() {
+    return change(null, ControllerRequest.AlterSettings.pauseMoves(true));
+  }
+
+  /** Undoes {@link #pauseMoves}. */
+  public CompletionStage<Void> resumeMoves() {
+    return change(null, ControllerRequest.AlterSettings.pauseMoves(false));
+  }
+
+  /**
+   * Lets the controller balance a topic again. It does not move partitions for balance whose
+   * replicas were chosen by hand, for example with {@link #reassignPartition}.
+   */
+  public CompletionStage<Void> unpinTopic(String topic) {
+    return change(topic, new ControllerRequest.UnpinTopic(topic));
   }
 
   /** Forgets a broker that has stopped, and has no replicas. */

@@ -83,8 +83,8 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Whether the controller has accepted this node, and the node knows a controller. For readiness
-   * checks: it never waits.
+   * Whether the controller has accepted this node, and the node has heard from it in the last six
+   * seconds. For readiness checks: it never waits.
    */
   public boolean isReady() {
     return node.isReady();

@@ -25,16 +25,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Three nodes in this JVM, with the ids 1 to 3, and a client beside them. */
-final class LocalCluster implements AutoCloseable {
+/** Three nodes in this JVM, with the ids 1 to 3, and a client beside them. Three more may join. */
+public final class LocalCluster implements AutoCloseable {
   static final List<Integer> IDS = List.of(1, 2, 3);
+  private static final int MAX_NODES = 6;
   private static final String NAME = "tidemark";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final Path dir;
   private final Config settings;
-  private final List<Integer> ports = FreePorts.find(2 * IDS.size());
+  private final List<Integer> ports = FreePorts.find(2 * MAX_NODES);
   private final List<String> addresses =
       IDS.stream().map(id -> "127.0.0.1:" + ports.get(id - 1)).toList();
   private final Map<Integer, ActorSystem<Void>> nodes = new ConcurrentHashMap<>();
@@ -49,7 +50,7 @@ final class LocalCluster implements AutoCloseable {
   /**
    * @param settings of every node, before its own
    */
-  LocalCluster(Path dir, Map<String, ?> settings) {
+  public LocalCluster(Path dir, Map<String, ?> settings) {
     this(dir, settings, IDS);
     awaitTopic(null, topic -> topic.unfenced().size() == IDS.size());
   }
@@ -76,7 +77,27 @@ final class LocalCluster implements AutoCloseable {
         .withFallback(ConfigFactory.load());
   }
 
-  ActorSystem<Void> start(int id) {
+  public ActorSystem<Void> start(int id) {
+    return start(
+        id,
+        ConfigFactory.parseMap(
+            Map.of(
+                "tidemark.broker.id",
+                id,
+                "tidemark.storage.directory",
+                directoryOf(id).toString())));
+  }
+
+  /** The node gets neither an id nor a directory. Here it is known by this number. */
+  public ActorSystem<Void> startWithoutStorage(int number) {
+    return start(number, ConfigFactory.parseString("tidemark.broker.storage = off"));
+  }
+
+  public Path directoryOf(int id) {
+    return dir.resolve("node-" + id);
+  }
+
+  private ActorSystem<Void> start(int id, Config identity) {
     Config own =
         ConfigFactory.parseMap(
             Map.of(
@@ -86,26 +107,25 @@ final class LocalCluster implements AutoCloseable {
                 "off",
                 "tidemark.ports.client",
                 clientPortOf(id),
-                "tidemark.broker.id",
-                id,
                 "tidemark.broker.rack",
                 rackOf(id),
-                "tidemark.storage.directory",
-                dir.resolve("node-" + id).toString(),
                 "tidemark.controller.voters",
                 addresses));
     ActorSystem<Void> system =
         ActorSystem.create(
             Behaviors.empty(),
             NAME,
-            own.withFallback(settings).withFallback(config("tidemark-node.conf")).resolve());
+            own.withFallback(identity)
+                .withFallback(settings)
+                .withFallback(config("tidemark-node.conf"))
+                .resolve());
     nodes.put(id, system);
-    Tidemark.get(system).joinCluster(() -> restartNode(id, system));
+    Tidemark.get(system).joinCluster(() -> restartNode(id, identity, system));
     return system;
   }
 
   /** On a busy machine two nodes may each form a cluster; one of them then joins the other. */
-  private void restartNode(int id, ActorSystem<Void> strayed) {
+  private void restartNode(int id, Config identity, ActorSystem<Void> strayed) {
     strayed.terminate();
     strayed
         .getWhenTerminated()
@@ -113,27 +133,34 @@ final class LocalCluster implements AutoCloseable {
             () -> {
               // Not by equals: as refs, all systems of one name are equal.
               if (nodes.get(id) == strayed) {
-                start(id);
+                start(id, identity);
               }
             });
   }
 
   /** As on SIGTERM: the node hands over first. */
-  void stop(int id) {
+  public void stop(int id) {
     ActorSystem<Void> node = nodes.remove(id);
     await(CoordinatedShutdown.get(node).runAll(CoordinatedShutdown.jvmExitReason()));
     await(node.getWhenTerminated());
   }
 
+  /** The node does not hand over. */
+  public void crash(int id) {
+    ActorSystem<Void> node = nodes.remove(id);
+    node.terminate();
+    await(node.getWhenTerminated());
+  }
+
   /** All at once, and none of them hands over. */
-  void crashAll() {
+  public void crashAll() {
     List<ActorSystem<Void>> ending = List.copyOf(nodes.values());
     nodes.clear();
     ending.forEach(ActorSystem::terminate);
     ending.forEach(node -> await(node.getWhenTerminated()));
   }
 
-  ActorSystem<Void> node(int id) {
+  public ActorSystem<Void> node(int id) {
     return nodes.get(id);
   }
 
@@ -152,11 +179,11 @@ final class LocalCluster implements AutoCloseable {
   }
 
   private int clientPortOf(int id) {
-    return ports.get(IDS.size() + id - 1);
+    return ports.get(MAX_NODES + id - 1);
   }
 
   String addressOf(int id) {
-    return addresses.get(id - 1);
+    return "127.0.0.1:" + ports.get(id - 1);
   }
 
   /** The way to its brokers. */
@@ -164,7 +191,7 @@ final class LocalCluster implements AutoCloseable {
     return new BrokerActors(clientSystem);
   }
 
-  TidemarkClient client() {
+  public TidemarkClient client() {
     return client;
   }
 
@@ -172,7 +199,7 @@ final class LocalCluster implements AutoCloseable {
     return clientSystem;
   }
 
-  NumberedRecords createTopic(String topic, int partitions) {
+  public NumberedRecords createTopic(String topic, int partitions) {
     return createTopic(topic, partitions, Map.of("min-insync-replicas", "2"));
   }
 
@@ -182,12 +209,12 @@ final class LocalCluster implements AutoCloseable {
     return records(topic, partitions);
   }
 
-  NumberedRecords records(String topic, int partitions) {
+  public NumberedRecords records(String topic, int partitions) {
     return new NumberedRecords(clientSystem, client, topic, partitions);
   }
 
   /** Every partition has a leader, and all of its replicas in sync. */
-  TopicDescription awaitWhole(String topic) {
+  public TopicDescription awaitWhole(String topic) {
     return awaitTopic(
         topic,
         it ->
@@ -201,7 +228,7 @@ final class LocalCluster implements AutoCloseable {
     return partition.leader() != PartitionState.NO_LEADER;
   }
 
-  TopicDescription awaitTopic(String topic, Predicate<TopicDescription> condition) {
+  public TopicDescription awaitTopic(String topic, Predicate<TopicDescription> condition) {
     return probe.awaitAssert(
         TIMEOUT,
         PAUSE,
@@ -215,7 +242,7 @@ final class LocalCluster implements AutoCloseable {
   }
 
   /** Until it holds. */
-  void awaitAssert(Runnable assertion) {
+  public void awaitAssert(Runnable assertion) {
     probe.awaitAssert(
         TIMEOUT,
         PAUSE,

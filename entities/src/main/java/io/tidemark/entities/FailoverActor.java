@@ -67,8 +67,9 @@ final class FailoverActor extends AbstractActorWithTimers {
   private Node tidemark;
 
   FailoverActor() {
-    TidemarkSettings settings = TidemarkSettings.from(getContext().getSystem().settings().config());
     UniqueAddress self = cluster.selfUniqueAddress();
+    TidemarkSettings settings =
+        TidemarkSettings.from(getContext().getSystem().settings().config(), self.longUid());
     long session = settings.controller().sessionTimeout().toNanos();
     this.times = new FailoverTimes(session);
     Duration pause =
@@ -153,6 +154,7 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
+    fallback.votersChanged(tidemark.voterAddresses());
     perform(core.metadataChanged(metadata.nextOffset(), metadata.brokers().values(), now()));
     times.metadataChanged(metadata.brokers().values(), controllerId(), now());
     // A member that was fenced goes now.

@@ -256,7 +256,7 @@ final class FailoverCore {
       pauseReported = true;
       String message =
           "Entities wait on node %d: no controller quorum confirms its session. They go on when most"
-              + " nodes of tidemark.controller.voters run and are reached from here";
+              + " voters run and are reached from here";
       out.add(new Report(true, message.formatted(brokerId)));
     }
   }

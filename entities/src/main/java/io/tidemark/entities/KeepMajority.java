@@ -21,7 +21,7 @@ final class KeepMajority {
   private static final long PAUSE_NANOS = 2_000_000_000L;
 
   private final String self;
-  private final List<String> voters;
+  private List<String> voters;
   private final long stableNanos;
   private final Set<Long> dead = new HashSet<>();
   private Set<Long> missing = Set.of();
@@ -48,6 +48,11 @@ final class KeepMajority {
     this.self = self;
     this.voters = voters;
     this.stableNanos = stableNanos;
+  }
+
+  /** The addresses of the voters that the quorum has recorded. */
+  void votersChanged(List<String> recorded) {
+    voters = recorded;
   }
 
   /** Once this node is cut off, a refused connection may come from a firewall. */

@@ -6,6 +6,7 @@ import io.tidemark.kafka.admin.ClusterRequests;
 import io.tidemark.kafka.admin.ConfigRequests;
 import io.tidemark.kafka.admin.LogDirRequests;
 import io.tidemark.kafka.admin.PartitionRequests;
+import io.tidemark.kafka.admin.QuotaRequests;
 import io.tidemark.kafka.admin.TopicDescriptions;
 import io.tidemark.kafka.admin.TopicRequests;
 import io.tidemark.kafka.admin.UserRequests;
@@ -14,8 +15,10 @@ import io.tidemark.kafka.group.GroupAdminRequests;
 import io.tidemark.kafka.group.GroupDescriptions;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AddRaftVoterRequest;
+import org.apache.kafka.common.requests.AlterClientQuotasRequest;
 import org.apache.kafka.common.requests.AlterConfigsRequest;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsRequest;
+import org.apache.kafka.common.requests.AlterUserScramCredentialsRequest;
 import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
@@ -83,13 +86,18 @@ final class AdminApis {
         ApiKeys.DESCRIBE_LOG_DIRS,
         DescribeLogDirsRequest.class,
         new LogDirRequests(brokerId, broker, settings.directory())::answer);
-    UserRequests users = new UserRequests(settings);
+    UserRequests users = new UserRequests(broker, settings);
+    QuotaRequests quotas = new QuotaRequests(broker, settings);
     handlers.add(
-        ApiKeys.DESCRIBE_CLIENT_QUOTAS, DescribeClientQuotasRequest.class, users::describeQuotas);
+        ApiKeys.DESCRIBE_CLIENT_QUOTAS, DescribeClientQuotasRequest.class, quotas::describe);
+    handlers.addSteps(ApiKeys.ALTER_CLIENT_QUOTAS, AlterClientQuotasRequest.class, quotas::alter);
     handlers.add(
         ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
         DescribeUserScramCredentialsRequest.class,
-        users::describeCredentials);
+        users::describe);
+    handlers.addSteps(
+        ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, AlterUserScramCredentialsRequest.class, users::alter);
+    handlers.restrict(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, Operation.ALTER);
     handlers.restrict(ApiKeys.DESCRIBE_CLIENT_QUOTAS, Operation.DESCRIBE_CONFIGS);
     handlers.restrict(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, Operation.DESCRIBE);
     handlers.restrict(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, Operation.ALTER);

@@ -66,7 +66,7 @@ final class KafkaPort implements ClientPort {
     connections =
         new ConnectionLoop(
             router,
-            settings.security().channels(router::versions),
+            settings.security().channels(router::versions, broker::image),
             settings.maxConnections(),
             quotas);
     start("tidemark-kafka-network", connections);

@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,7 +17,14 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
+import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -33,7 +41,13 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.ResourceNotFoundException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnacceptableCredentialException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -166,6 +180,96 @@ class AuthorizationTest {
               alice.describeMetadataQuorum().quorumInfo())
           .forEach(call -> assertFails(AuthorizationException.class, call));
       assertTrue(alice.listGroups().all().get().isEmpty());
+    }
+  }
+
+  @Test
+  void a_user_that_is_added_at_run_time_logs_in_until_it_is_deleted() throws Exception {
+    var info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 5_000);
+    List<UserScramCredentialAlteration> add =
+        List.of(new UserScramCredentialUpsertion("carol", info, "secret"));
+    List<UserScramCredentialAlteration> delete =
+        List.of(new UserScramCredentialDeletion("carol", info.mechanism()));
+    try (Admin admin = Admin.create(as("admin"));
+        Admin alice = Admin.create(as("alice"))) {
+      assertFails(ClusterAuthorizationException.class, alice.alterUserScramCredentials(add).all());
+      assertFails(
+          UnacceptableCredentialException.class,
+          admin
+              .alterUserScramCredentials(
+                  List.of(new UserScramCredentialUpsertion("alice", info, "other")))
+              .all());
+
+      admin.alterUserScramCredentials(add).all().get();
+      assertEquals(
+          List.of(info),
+          admin.describeUserScramCredentials().description("carol").get().credentialInfos());
+      try (Admin carol = Admin.create(as("carol"))) {
+        assertEquals(1, carol.describeCluster().nodes().get().size());
+      }
+
+      admin.alterUserScramCredentials(delete).all().get();
+      assertFails(ResourceNotFoundException.class, admin.alterUserScramCredentials(delete).all());
+      try (Admin carol = Admin.create(as("carol"))) {
+        assertFails(SaslAuthenticationException.class, carol.describeCluster().nodes());
+      }
+    }
+  }
+
+  private static Future<Void> setQuota(Admin admin, String type, Double rate) {
+    var change = new ClientQuotaAlteration.Op("consumer_byte_rate", rate);
+    return admin
+        .alterClientQuotas(
+            List.of(
+                new ClientQuotaAlteration(
+                    new ClientQuotaEntity(Map.of(type, "dave")), List.of(change))))
+        .all();
+  }
+
+  @Test
+  void a_quota_of_a_user_is_set_and_removed_at_run_time() throws Exception {
+    var dave = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "dave"));
+    try (Admin admin = Admin.create(as("admin"));
+        Admin alice = Admin.create(as("alice"))) {
+      assertFails(ClusterAuthorizationException.class, setQuota(alice, "user", 1e6));
+      assertFails(InvalidRequestException.class, setQuota(admin, "client-id", 1e6));
+      assertFails(InvalidRequestException.class, setQuota(admin, "user", 0.5));
+
+      setQuota(admin, "user", 1e6).get();
+      assertEquals(
+          Map.of("consumer_byte_rate", 1e6),
+          admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().get(dave));
+      setQuota(admin, "user", null).get();
+      assertNull(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().get(dave));
+    }
+  }
+
+  @Test
+  void the_throttle_of_a_broker_is_set_and_removed_as_by_kafkas_tools() throws Exception {
+    var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+    var rate = new ConfigEntry("follower.replication.throttled.rate", "1000");
+    var ofLogDirs = new ConfigEntry("replica.alter.log.dirs.io.max.bytes.per.second", null);
+    try (Admin admin = Admin.create(as("admin"))) {
+      admin
+          .incrementalAlterConfigs(
+              Map.of(broker, List.of(new AlterConfigOp(rate, AlterConfigOp.OpType.SET))))
+          .all()
+          .get();
+      ConfigEntry found =
+          admin.describeConfigs(List.of(broker)).all().get().get(broker).get(rate.name());
+      assertEquals("1000", found.value());
+      assertEquals(ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG, found.source());
+
+      admin
+          .incrementalAlterConfigs(
+              Map.of(
+                  broker,
+                  List.of(
+                      new AlterConfigOp(rate, AlterConfigOp.OpType.DELETE),
+                      new AlterConfigOp(ofLogDirs, AlterConfigOp.OpType.DELETE))))
+          .all()
+          .get();
+      assertNull(admin.describeConfigs(List.of(broker)).all().get().get(broker).get(rate.name()));
     }
   }
 }

@@ -10,15 +10,18 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A readiness check for Akka Management: true when the controller has accepted this node. With
- * {@code tidemark.management.ready-in-sync = on}, all its replicas must also have been in sync once
- * since its start. It asks no other node, so it answers at once. {@code reference.conf} of this
- * module registers it.
+ * A readiness check for Akka Management. It asks no other node, so it answers at once. {@code
+ * reference.conf} of this module registers it.
+ *
+ * <p>A node is ready while the controller has accepted it and works, and it is not waiting for its
+ * vote. Once since its start, all its replicas must have run. Unless {@code
+ * tidemark.management.ready-in-sync = off}, they must also have been in sync. So a rollout that
+ * waits for this check never takes the last copies or the last majority.
  */
 public final class ReadyCheck implements Supplier<CompletionStage<Boolean>> {
   private final Node node;
   private final boolean waitsForReplicas;
-  private volatile boolean wasInSync;
+  private volatile boolean hasStarted;
 
   public ReadyCheck(ActorSystem system) {
     this.node = Node.of(Tidemark.get(Adapter.toTyped(system)).system());
@@ -28,10 +31,13 @@ public final class ReadyCheck implements Supplier<CompletionStage<Boolean>> {
 
   @Override
   public CompletionStage<Boolean> get() {
-    boolean isReady = node.isReady();
-    if (isReady && !wasInSync) {
-      wasInSync = ClusterHealth.isInSync(node.brokerId(), node.broker().image());
+    boolean isReady = node.isReady() && !node.awaitsVote();
+    if (isReady && !hasStarted) {
+      hasStarted =
+          node.runsAllReplicas()
+              && (!waitsForReplicas
+                  || ClusterHealth.isInSync(node.brokerId(), node.broker().image()));
     }
-    return CompletableFuture.completedFuture(isReady && (wasInSync || !waitsForReplicas));
+    return CompletableFuture.completedFuture(isReady && hasStarted);
   }
 }

@@ -58,6 +58,21 @@ public final class TidemarkMetrics implements MeterBinder {
         it -> it.isController() ? 1 : 0);
     gauge(
         registry,
+        "voter.waiting",
+        "1 while this node is meant to vote, but cannot",
+        it -> it.awaitsVote() ? 1 : 0);
+    gauge(
+        registry,
+        "voters.working",
+        "Voters that run with the directory that has their vote",
+        it -> it.isController() ? it.workingVoters() : 0);
+    gauge(
+        registry,
+        "partitions.moving",
+        "Partitions whose replicas move",
+        it -> it.isController() ? ClusterHealth.moving(it.broker().image()) : 0);
+    gauge(
+        registry,
         "leaders",
         "Partitions that this node leads",
         it -> ClusterHealth.ledBy(it.brokerId(), it.broker().image()));

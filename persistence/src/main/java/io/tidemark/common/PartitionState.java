@@ -18,6 +18,11 @@ import java.util.List;
  * @param removing replicas that it removes
  * @param offline replicas whose logs failed while their brokers run (KIP-112). They are in no ISR
  *     and lead nothing until their brokers report them online again
+ * @param uncleanEpoch the leader epoch of the last unclean election; 0 for none. Records that were
+ *     committed in this epoch or a later one are never truncated. It is {@link Integer#MAX_VALUE}
+ *     between a forced recovery of the quorum and the next election
+ * @param pinned whether an operator chose the replicas. The controller then does not move them for
+ *     balance
  */
 public record PartitionState(
     List<Integer> replicas,
@@ -29,7 +34,9 @@ public record PartitionState(
     boolean recovering,
     List<Integer> adding,
     List<Integer> removing,
-    List<Integer> offline) {
+    List<Integer> offline,
+    int uncleanEpoch,
+    boolean pinned) {
 
   public static final int NO_LEADER = -1;
 
@@ -39,8 +46,34 @@ public record PartitionState(
     elr = List.copyOf(elr);
     adding = List.copyOf(adding);
     removing = List.copyOf(removing);
-    // Missing in data from releases without this field.
-    offline = offline == null ? List.of() : List.copyOf(offline);
+    offline = List.copyOf(offline);
+  }
+
+  /** A partition that is not pinned, and has had no unclean election before this epoch. */
+  public PartitionState(
+      List<Integer> replicas,
+      List<Integer> isr,
+      List<Integer> elr,
+      int leader,
+      int leaderEpoch,
+      int partitionEpoch,
+      boolean recovering,
+      List<Integer> adding,
+      List<Integer> removing,
+      List<Integer> offline) {
+    this(
+        replicas,
+        isr,
+        elr,
+        leader,
+        leaderEpoch,
+        partitionEpoch,
+        recovering,
+        adding,
+        removing,
+        offline,
+        recovering ? leaderEpoch : 0,
+        false);
   }
 
   /** A partition without a reassignment and without offline replicas. */
@@ -77,7 +110,9 @@ public record PartitionState(
         recovering,
         adding,
         removing,
-        replicasOffline);
+        replicasOffline,
+        uncleanEpoch,
+        pinned);
   }
 
   /**

@@ -87,7 +87,12 @@ public final class Storage implements Extension {
     this.states = states;
     this.settings = settings;
     this.counters = counters;
-    this.directory = StorageDirectory.open(settings.directory(), settings.brokerId());
+    this.directory =
+        StorageDirectory.open(
+            settings.temporary()
+                ? TemporaryDirectory.createIn(settings.directory())
+                : settings.directory(),
+            settings.brokerId());
     this.quarantine = new QuarantineDirectory(directory.quarantine(), directory.snapshots());
     ScheduledExecutorService background = threads.background();
     try {
@@ -180,6 +185,11 @@ public final class Storage implements Extension {
   /** Free bytes on the disk without its reserve. It is measured four times a second. */
   public long freeBytes() {
     return space.freeBytes();
+  }
+
+  /** How much of the disk is used, from 0 to 100, as {@code df} counts it. Does not block. */
+  public int usedPercent() {
+    return space.usedPercent();
   }
 
   DiskSpace space() {
@@ -323,6 +333,9 @@ public final class Storage implements Extension {
           e);
     } finally {
       closeDirectory(clean);
+      if (settings.temporary()) {
+        TemporaryDirectory.delete(directory.path());
+      }
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.OptionalInt;
 /**
  * The settings below {@code tidemark.storage}; {@code reference.conf} explains each of them.
  *
+ * @param temporary whether the storage is a new folder in the directory, which ends with the system
  * @param brokerId {@code tidemark.broker.id}, empty when it is not set
  * @param minFreeBytes free disk space that producers must not use
  * @param writeBufferBytes size of the write buffer pool
@@ -25,6 +26,7 @@ import java.util.OptionalInt;
  */
 record StorageSettings(
     Path directory,
+    boolean temporary,
     OptionalInt brokerId,
     SegmentSizes segments,
     int openFiles,
@@ -37,6 +39,7 @@ record StorageSettings(
 
   private static final String PATH = "tidemark.storage.";
   private static final String BROKER_ID = "tidemark.broker.id";
+  private static final String HAS_STORAGE = "tidemark.broker.storage";
 
   /**
    * Reads the settings of an ActorSystem.
@@ -47,13 +50,17 @@ record StorageSettings(
   static StorageSettings from(Config config) {
     SettingsReader read = new SettingsReader(config);
     String directory = read.text(PATH + "directory").trim();
-    if (directory.isEmpty()) {
+    boolean temporary = config.hasPath(HAS_STORAGE) && !read.isOn(HAS_STORAGE);
+    if (directory.isEmpty() && temporary) {
+      directory = System.getProperty("java.io.tmpdir");
+    } else if (directory.isEmpty()) {
       throw new IllegalArgumentException(
           PATH + "directory is not set. Set it to a local directory that no other node uses.");
     }
     long initial = read.bytes(PATH + "segment.initial-size", 4 << 10, 1 << 30);
     return new StorageSettings(
         Path.of(directory),
+        temporary,
         brokerId(read, config),
         new SegmentSizes(initial, read.bytes(PATH + "segment.max-size", initial, 1 << 30)),
         openFiles(read),

@@ -8,6 +8,7 @@ import io.tidemark.common.ErrorCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** Requests from brokers and clients to the active controller. */
@@ -38,6 +39,10 @@ import java.util.UUID;
       name = "describe-topic-configs"),
   @JsonSubTypes.Type(value = ControllerRequest.ElectLeader.class, name = "elect-leader"),
   @JsonSubTypes.Type(value = ControllerRequest.DrainBroker.class, name = "drain-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.ActivateBroker.class, name = "activate-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.ReportDisk.class, name = "report-disk"),
+  @JsonSubTypes.Type(value = ControllerRequest.UnpinTopic.class, name = "unpin-topic"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterSettings.class, name = "alter-settings"),
   @JsonSubTypes.Type(value = ControllerRequest.DescribeQuorum.class, name = "describe-quorum"),
   @JsonSubTypes.Type(value = ControllerRequest.RemoveVoter.class, name = "remove-voter"),
   @JsonSubTypes.Type(value = ControllerRequest.InitProducerId.class, name = "init-producer-id"),
@@ -72,6 +77,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     run
    * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
    * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
+   * @param withoutStorage whether its directory ends with its process
    */
   record RegisterBroker(
       int brokerId,
@@ -85,7 +91,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       boolean clean,
       List<PartitionId> lost,
       @OptionalField String kafkaAddress,
-      @OptionalField int clientPort)
+      @OptionalField int clientPort,
+      @OptionalField boolean withoutStorage)
       implements ControllerRequest {
 
     @Override
@@ -325,11 +332,75 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     }
   }
 
-  /** Starts to move all replicas of a broker to other brokers. */
+  /** Moves a broker's replicas and its vote to other brokers, and gives it no new ones. */
   record DrainBroker(int brokerId) implements ControllerRequest {
     @Override
     public Access access() {
       return Access.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Undoes {@link DrainBroker}. */
+  record ActivateBroker(int brokerId) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
+    }
+  }
+
+  /** Reports how full a broker's disk is. */
+  record ReportDisk(int brokerId, NodeState.Disk disk) implements ControllerRequest {
+    public ReportDisk {
+      Objects.requireNonNull(disk, "disk");
+    }
+
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
+  /** Lets the controller move the topic's replicas for balance, although an operator chose them. */
+  record UnpinTopic(String topic) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
+    }
+  }
+
+  /**
+   * Changes settings of brokers, quotas or credentials (KIP-226, KIP-546, KIP-554).
+   *
+   * @param reset settings to remove, unless they are also in {@code set}
+   */
+  record AlterSettings(
+      SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
+      implements ControllerRequest {
+    /** While it is {@code true} for all brokers, the controller starts no moves of its own. */
+    public static final String MOVES_PAUSED = "tidemark.moves.paused";
+
+    public AlterSettings {
+      Objects.requireNonNull(owner, "owner");
+      set = SafeCopies.of(set);
+      reset = List.copyOf(reset);
+    }
+
+    public static AlterSettings pauseMoves(boolean paused) {
+      Map<String, String> set = paused ? Map.of(MOVES_PAUSED, "true") : Map.of();
+      return new AlterSettings(SettingsOwner.ALL_BROKERS, set, List.of(MOVES_PAUSED), false);
+    }
+
+    @Override
+    public Access access() {
+      return Access.cluster(
+          owner.kind() == SettingsOwner.Kind.SCRAM ? Operation.ALTER : Operation.ALTER_CONFIGS);
+    }
+
+    /** Without the values, which may be credentials. */
+    @Override
+    public String toString() {
+      return "AlterSettings[owner=%s, set=%s, reset=%s]"
+          .formatted(owner, new TreeSet<>(set.keySet()), reset);
     }
   }
 

@@ -2,7 +2,9 @@ package io.tidemark.protocol;
 
 import io.tidemark.common.Acl;
 import io.tidemark.common.PartitionState;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** The records of the metadata log. Applying them in order gives the {@code MetadataImage}. */
@@ -109,4 +111,34 @@ public sealed interface MetadataRecord {
   record AclCreated(Acl acl) implements MetadataRecord {}
 
   record AclDeleted(Acl acl) implements MetadataRecord {}
+
+  /** The complete new state of a registered broker's node. */
+  record NodeChanged(int brokerId, NodeState state) implements MetadataRecord {}
+
+  /** Replaces all earlier records of its kind. */
+  record DirectoriesSeen(List<DirectorySeen> directories) implements MetadataRecord {
+    public DirectoriesSeen {
+      directories = List.copyOf(directories);
+    }
+  }
+
+  /** This directory has flushed all metadata below the offset, and that metadata is committed. */
+  record DirectorySeen(UUID directoryId, long offset) {}
+
+  /** Replaces all settings of one owner. */
+  record SettingsChanged(SettingsOwner owner, Map<String, String> values)
+      implements MetadataRecord {
+    public SettingsChanged {
+      values = Map.copyOf(values);
+    }
+
+    /** Without the values, which may be credentials. */
+    @Override
+    public String toString() {
+      return "SettingsChanged[owner=%s, names=%s]".formatted(owner, new TreeSet<>(values.keySet()));
+    }
+  }
+
+  /** An operator has made this broker the only voter, because most voters were lost. */
+  record QuorumRecovered(int brokerId) implements MetadataRecord {}
 }

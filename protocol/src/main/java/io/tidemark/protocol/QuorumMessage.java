@@ -57,9 +57,15 @@ public sealed interface QuorumMessage {
    * Asks for the voters and the leader. A member sends it when it does not know them.
    *
    * @param blank whether the sender's directory has never been part of a quorum
+   * @param invites whether the sender leads after a forced recovery, so that the receiver should
+   *     ask it too; none of the voters that the receiver knows may know the sender
    */
-  record HelloRequest(int id, UUID directoryId, String address, boolean blank)
-      implements QuorumMessage {}
+  record HelloRequest(int id, UUID directoryId, String address, boolean blank, boolean invites)
+      implements QuorumMessage {
+    public HelloRequest(int id, UUID directoryId, String address, boolean blank) {
+      this(id, directoryId, address, blank, false);
+    }
+  }
 
   /**
    * @param blank whether the answering member's directory has never been part of a quorum
@@ -75,4 +81,13 @@ public sealed interface QuorumMessage {
       int leaderId,
       int epoch)
       implements QuorumMessage {}
+
+  /**
+   * The least that a member must have to take part in the sender's quorum.
+   *
+   * @param generation the sender's; each forced recovery of the quorum begins a higher one
+   * @param directoryId the directory to which the offset applies; null for none
+   * @param endOffset this directory's log has had all records below it
+   */
+  record Expectation(long generation, UUID directoryId, long endOffset) {}
 }

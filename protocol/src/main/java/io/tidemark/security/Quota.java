@@ -33,14 +33,24 @@ public final class Quota {
     }
   }
 
-  private final Meter bytesIn;
-  private final Meter bytesOut;
+  private volatile Meter bytesIn;
+  private volatile Meter bytesOut;
   private final Meter requests;
 
   Quota(Rates rates, long now) {
     this.bytesIn = new Meter(rates.bytesIn(), now);
     this.bytesOut = new Meter(rates.bytesOut(), now);
     this.requests = new Meter(rates.requests(), now);
+  }
+
+  /** Open connections get the new rates, too. A debt from an old rate is dropped. */
+  void change(Rates rates, long now) {
+    if (rates.bytesIn() != bytesIn.rate()) {
+      bytesIn = new Meter(rates.bytesIn(), now);
+    }
+    if (rates.bytesOut() != bytesOut.rate()) {
+      bytesOut = new Meter(rates.bytesOut(), now);
+    }
   }
 
   /** Counts one request. */

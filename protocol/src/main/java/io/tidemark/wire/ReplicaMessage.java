@@ -82,12 +82,23 @@ public sealed interface ReplicaMessage {
   /**
    * An {@link Ask} from one member of the quorum to another. A member of another cluster ignores
    * it, so that the metadata logs of two clusters never mix (as with the cluster ID in KIP-595).
+   *
+   * @param clusterId of the sender's directory; null before its first registration
+   * @param generation the sender's; each forced recovery of the quorum begins a higher one
    */
   @ControlMessage.Name("quorum-ask")
-  record QuorumAsk(UUID clusterId, Ask ask) implements ReplicaMessage, ControlMessage {}
+  record QuorumAsk(UUID clusterId, long generation, Ask ask)
+      implements ReplicaMessage, ControlMessage {}
+
+  /** The answer to a request that the quorum does not get, because its sender is out of date. */
+  @ControlMessage.Name("outdated")
+  record Outdated(QuorumMessage.Expectation expected) implements ReplicaMessage, ControlMessage {}
 
   @ControlMessage.Name("vote")
-  record Vote(QuorumMessage.VoteRequest request, ActorRef<VoteReply> replyTo)
+  record Vote(
+      QuorumMessage.VoteRequest request,
+      QuorumMessage.Expectation expected,
+      ActorRef<VoteReply> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
   @ControlMessage.Name("vote-reply")
@@ -100,7 +111,7 @@ public sealed interface ReplicaMessage {
   record End(QuorumMessage.EndQuorumEpoch message) implements ReplicaMessage, ControlMessage {}
 
   @ControlMessage.Name("hello")
-  record Hello(QuorumMessage.HelloRequest request, ActorRef<HelloReply> replyTo)
+  record Hello(QuorumMessage.HelloRequest request, long generation, ActorRef<HelloReply> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
   /**

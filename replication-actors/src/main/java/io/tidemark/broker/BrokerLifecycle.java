@@ -138,7 +138,8 @@ final class BrokerLifecycle {
             clean,
             lost,
             registration.kafkaAddress(),
-            registration.clientPort());
+            registration.clientPort(),
+            registration.withoutStorage());
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
     outstanding = false;

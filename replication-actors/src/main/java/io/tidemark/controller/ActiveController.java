@@ -22,6 +22,7 @@ import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
+import io.tidemark.protocol.NodeState;
 import java.util.List;
 import java.util.Map;
 
@@ -41,10 +42,14 @@ final class ActiveController {
   private final PendingReplies pending;
   private final UncleanElections uncleanElections;
   private final LeaderBalance balance;
+  private final Healing healing;
   private final UnlimitedRetention unlimitedRetention = new UnlimitedRetention();
   private final Map<String, String> topicDefaults;
   private MetadataImage latest;
   private long highWatermark;
+
+  /** The end of the last records that {@link #heal} has appended. */
+  private long healedAt;
 
   ActiveController(Activated activated, ControllerSettings settings, long nowNanos) {
     if (activated.committed().nextOffset() != activated.nextOffset()) {
@@ -63,6 +68,7 @@ final class ActiveController {
     pending = new PendingReplies(settings.maxPendingReplies());
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
     balance = new LeaderBalance(settings.leaderBalanceInterval().toNanos(), nowNanos);
+    healing = new Healing(settings.healing(), registration);
     topicDefaults = settings.topicDefaults();
   }
 
@@ -109,6 +115,17 @@ final class ActiveController {
     append(changes, effects);
   }
 
+  /** Waits while earlier records are not committed, so that a slow quorum gets no extra work. */
+  void heal(ControllerInput.Heal input, long nowNanos, List<ControllerEffect> effects) {
+    if (highWatermark >= healedAt) {
+      MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+      List<ControllerEffect> afterwards = healing.step(input, changes, nowNanos);
+      append(changes, effects);
+      healedAt = changes.isEmpty() ? healedAt : latest.nextOffset();
+      effects.addAll(afterwards);
+    }
+  }
+
   void reported(LogEndReported report) {
     uncleanElections.reported(report);
   }
@@ -153,7 +170,7 @@ final class ActiveController {
       return TopicCreation.create(r, topicDefaults, changes);
     }
     if (request instanceof CreateInternalTopic r) {
-      return TopicCreation.createInternal(r, changes);
+      return TopicCreation.createInternal(r, healing.expectedVoters(), changes);
     }
     if (request instanceof ControllerRequest.DeleteTopic r) {
       return TopicChanges.delete(r, changes);
@@ -171,7 +188,19 @@ final class ActiveController {
       return RequestedElection.elect(r, uncleanElections, changes);
     }
     if (request instanceof ControllerRequest.DrainBroker r) {
-      return BrokerDrain.drain(r.brokerId(), changes);
+      return NodeChanges.drain(r.brokerId(), changes);
+    }
+    if (request instanceof ControllerRequest.ActivateBroker r) {
+      return NodeChanges.setMode(r.brokerId(), NodeState.Mode.ACTIVE, changes);
+    }
+    if (request instanceof ControllerRequest.ReportDisk r) {
+      return NodeChanges.change(r.brokerId(), node -> node.with(r.disk()), changes);
+    }
+    if (request instanceof ControllerRequest.UnpinTopic r) {
+      return Reassignment.unpin(r.topic(), changes);
+    }
+    if (request instanceof ControllerRequest.AlterSettings r) {
+      return SettingsChanges.alter(r, changes);
     }
     if (request instanceof AlterPartition r) {
       ControllerResponse response = IsrAlteration.alter(r, changes);

@@ -11,14 +11,16 @@ import java.util.List;
  *
  * @param replicas the target replicas in their order, followed by the replicas to remove
  * @param adding the target replicas that are new
+ * @param pinned whether an operator chose the replicas
  */
-record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> removing) {
+record Assignment(
+    List<Integer> replicas, List<Integer> adding, List<Integer> removing, boolean pinned) {
 
   static Assignment of(PartitionState state) {
-    return new Assignment(state.replicas(), state.adding(), state.removing());
+    return new Assignment(state.replicas(), state.adding(), state.removing(), state.pinned());
   }
 
-  private boolean isInProgress() {
+  boolean isInProgress() {
     return !adding.isEmpty() || !removing.isEmpty();
   }
 
@@ -38,7 +40,11 @@ record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> re
     List<Integer> leaving = without(original, target);
     List<Integer> all = new ArrayList<>(target);
     all.addAll(leaving);
-    return new Assignment(all, without(target, original), leaving);
+    return new Assignment(all, without(target, original), leaving, pinned);
+  }
+
+  Assignment withPinned(boolean isPinned) {
+    return new Assignment(replicas, adding, removing, isPinned);
   }
 
   /**
@@ -47,7 +53,7 @@ record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> re
    */
   Assignment completedBy(Collection<Integer> isr) {
     return isInProgress() && isr.containsAll(target())
-        ? new Assignment(target(), List.of(), List.of())
+        ? new Assignment(target(), List.of(), List.of(), pinned)
         : this;
   }
 

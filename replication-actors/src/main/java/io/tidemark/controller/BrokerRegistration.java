@@ -8,6 +8,7 @@ import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.NodeState;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -82,6 +83,7 @@ final class BrokerRegistration {
             request.maxMessageBytes(),
             request.kafkaAddress(),
             request.clientPort()));
+    changes.changeNode(id, node -> node.with(modeOf(request, node.mode())));
     sessions.recordHeartbeat(id, nowNanos);
     sessions.statusChanged(id, changes.image().nextOffset());
     return new BrokerRegistered(ErrorCode.NONE, epoch);
@@ -100,7 +102,7 @@ final class BrokerRegistration {
     if (!replicas.isEmpty()) {
       return refuse(
           ErrorCode.INVALID_REQUEST,
-          "broker %d still has %d replicas, such as %s; reassign them first",
+          "broker %d still has %d replicas, such as %s; drain it first",
           id,
           replicas.size(),
           changes.image().nameOf(replicas.get(0)));
@@ -115,6 +117,14 @@ final class BrokerRegistration {
     changes.add(new MetadataRecord.BrokerUnregistered(id, known.epoch()));
     sessions.forget(id);
     return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+
+  /** A drain outlasts restarts. */
+  private static NodeState.Mode modeOf(RegisterBroker request, NodeState.Mode before) {
+    if (request.withoutStorage()) {
+      return NodeState.Mode.NO_STORAGE;
+    }
+    return before == NodeState.Mode.NO_STORAGE ? NodeState.Mode.ACTIVE : before;
   }
 
   private static boolean isMalformed(RegisterBroker request) {

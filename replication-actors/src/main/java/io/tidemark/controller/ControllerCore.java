@@ -47,6 +47,8 @@ public final class ControllerCore {
       ifActive(it -> it.committed(committed.highWatermark(), effects));
     } else if (input instanceof Tick) {
       ifActive(it -> it.tick(nowNanos, effects));
+    } else if (input instanceof ControllerInput.Heal heal) {
+      ifActive(it -> it.heal(heal, nowNanos, effects));
     } else if (input instanceof LogEndReported report) {
       ifActive(it -> it.reported(report));
     } else if (input instanceof ControlRecordAppended appended) {

@@ -4,6 +4,7 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.quorum.VoterChange;
 import java.util.List;
 
 /** An action that a {@code ControllerCore} requests; actions must be executed in order. */
@@ -34,4 +35,10 @@ public sealed interface ControllerEffect {
 
   /** A message for the operator. */
   record Warn(String message) implements ControllerEffect {}
+
+  /** Asks the quorum for this change. It needs no answer: the controller asks until it sees it. */
+  record ChangeVoters(VoterChange change) implements ControllerEffect {}
+
+  /** Tells the operator what the controller does by itself. */
+  record Inform(String message) implements ControllerEffect {}
 }

@@ -1,8 +1,11 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.log.Voter;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
+import java.util.List;
 
 /** An input of a {@code ControllerCore}. */
 public sealed interface ControllerInput {
@@ -35,6 +38,15 @@ public sealed interface ControllerInput {
 
   /** Time has passed; expected every 50 to 100 ms. */
   record Tick() implements ControllerInput {}
+
+  /**
+   * Time to look for lost nodes, lost votes and uneven load; expected every 250 ms.
+   *
+   * @param voters the latest ones, committed or not
+   * @param lateVoters addresses of the nodes that become voters when they first run
+   */
+  record Heal(List<Voter> voters, QuorumDescription quorum, List<String> lateVoters)
+      implements ControllerInput {}
 
   /**
    * A replica's answer to {@link ControllerEffect.AskLogEnd}.

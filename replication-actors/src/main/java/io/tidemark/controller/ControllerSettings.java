@@ -16,7 +16,8 @@ public record ControllerSettings(
     Duration sessionTimeout,
     int maxPendingReplies,
     Duration leaderBalanceInterval,
-    Map<String, String> topicDefaults) {
+    Map<String, String> topicDefaults,
+    HealingSettings healing) {
   public static final ControllerSettings DEFAULT =
       new ControllerSettings(Duration.ofSeconds(2), 10_000, Duration.ofSeconds(30), Map.of());
 
@@ -31,5 +32,19 @@ public record ControllerSettings(
       throw new IllegalArgumentException(
           "maxPendingReplies = " + maxPendingReplies + "; allowed: from 1");
     }
+  }
+
+  /** With the default settings for healing. */
+  public ControllerSettings(
+      Duration sessionTimeout,
+      int maxPendingReplies,
+      Duration leaderBalanceInterval,
+      Map<String, String> topicDefaults) {
+    this(
+        sessionTimeout,
+        maxPendingReplies,
+        leaderBalanceInterval,
+        topicDefaults,
+        HealingSettings.DEFAULT);
   }
 }

@@ -20,6 +20,9 @@ import java.util.function.IntPredicate;
  * member that leaves it then is still complete.
  */
 public final class LeaderElection {
+  /** The epoch of an unclean election that a forced recovery has ordered. */
+  static final int EPOCH_TO_COME = Integer.MAX_VALUE;
+
   private final Map<Integer, Broker> brokers;
   private final TopicConfig config;
   private final IntPredicate isLoaded;
@@ -45,9 +48,14 @@ public final class LeaderElection {
    * Creates the state of a new partition. All live replicas are in sync, because the log is empty.
    */
   public PartitionState create(List<Integer> replicas) {
+    return create(replicas, false);
+  }
+
+  PartitionState create(List<Integer> replicas, boolean pinned) {
     List<Integer> isr = replicas.stream().filter(this::eligible).toList();
     int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);
-    return new PartitionState(replicas, isr, List.of(), leader, 0, 0, false);
+    return new PartitionState(
+        replicas, isr, List.of(), leader, 0, 0, false, List.of(), List.of(), List.of(), 0, pinned);
   }
 
   /**
@@ -110,14 +118,22 @@ public final class LeaderElection {
         state.recovering(),
         state.adding(),
         state.removing(),
-        state.offline());
+        state.offline(),
+        state.uncleanEpoch(),
+        state.pinned());
   }
 
   /** The live replicas that may lead in an unclean election, when no complete replica is alive. */
   List<Integer> uncleanCandidates(PartitionState state) {
     boolean needsUncleanElection =
-        config.uncleanLeaderElection() && state.leader() == PartitionState.NO_LEADER;
+        (config.uncleanLeaderElection() || awaitsRecovery(state))
+            && state.leader() == PartitionState.NO_LEADER;
     return needsUncleanElection ? liveReplicas(state) : List.of();
+  }
+
+  /** Returns whether the partition has had no leader since a forced recovery. */
+  static boolean awaitsRecovery(PartitionState state) {
+    return state.uncleanEpoch() == EPOCH_TO_COME;
   }
 
   List<Integer> liveReplicas(PartitionState state) {
@@ -129,7 +145,20 @@ public final class LeaderElection {
    * are missing. No other replica is in sync or eligible until it has recovered (KIP-704, KIP-966).
    */
   PartitionState electUncleanly(PartitionState state, int leader) {
-    return led(state, leader, List.of(leader), List.of(), true);
+    int epoch = state.leaderEpoch() + 1;
+    return new PartitionState(
+        state.replicas(),
+        List.of(leader),
+        List.of(),
+        leader,
+        epoch,
+        state.partitionEpoch() + 1,
+        true,
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        epoch,
+        state.pinned());
   }
 
   /**
@@ -158,13 +187,14 @@ public final class LeaderElection {
         recovering,
         state.adding(),
         state.removing(),
-        state.offline());
+        state.offline(),
+        state.uncleanEpoch(),
+        state.pinned());
   }
 
   /** Changes the replicas after a validated reassignment request. */
-  public Optional<PartitionState> reassign(PartitionState state, Assignment needsUncleanElection) {
-    return settle(
-        state, needsUncleanElection, Set.copyOf(state.isr()), Set.of(), state.recovering());
+  public Optional<PartitionState> reassign(PartitionState state, Assignment assignment) {
+    return settle(state, assignment, Set.copyOf(state.isr()), Set.of(), state.recovering());
   }
 
   private Optional<PartitionState> settle(
@@ -179,20 +209,18 @@ public final class LeaderElection {
    */
   private Optional<PartitionState> settle(
       PartitionState before,
-      Assignment needsUncleanElection,
+      Assignment assignment,
       Set<Integer> isr,
       Set<Integer> lost,
       boolean recovering) {
     Set<Integer> complete = new HashSet<>(before.elr());
     complete.addAll(before.isr());
     complete.removeAll(lost);
-    Outcome chosen = choose(before.leader(), needsUncleanElection.replicas(), isr, complete);
-    Assignment next = needsUncleanElection.completedBy(chosen.isr());
+    Outcome chosen = choose(before.leader(), assignment.replicas(), isr, complete);
+    Assignment next = assignment.completedBy(chosen.isr());
     List<Integer> replicas = next.replicas();
     Outcome outcome =
-        next == needsUncleanElection
-            ? chosen
-            : choose(chosen.leader(), replicas, chosen.isr(), complete);
+        next == assignment ? chosen : choose(chosen.leader(), replicas, chosen.isr(), complete);
     List<Integer> elr =
         outcome.isr().size() >= config.minIsr(next.replicationFactor())
             ? List.of()
@@ -210,7 +238,9 @@ public final class LeaderElection {
             recovering,
             next.adding(),
             next.removing(),
-            inOrder(replicas, before.offline()::contains));
+            inOrder(replicas, before.offline()::contains),
+            before.uncleanEpoch(),
+            next.pinned());
     return changed(before, after) ? Optional.of(after) : Optional.empty();
   }
 
@@ -241,13 +271,14 @@ public final class LeaderElection {
     return broker != null && broker.eligible();
   }
 
-  private static List<Integer> inOrder(List<Integer> replicas, IntPredicate needsUncleanElection) {
-    return replicas.stream().filter(needsUncleanElection::test).toList();
+  private static List<Integer> inOrder(List<Integer> replicas, IntPredicate which) {
+    return replicas.stream().filter(which::test).toList();
   }
 
   private static boolean changed(PartitionState before, PartitionState after) {
     return before.leader() != after.leader()
         || before.recovering() != after.recovering()
+        || before.pinned() != after.pinned()
         || !before.replicas().equals(after.replicas())
         || !before.adding().equals(after.adding())
         || !before.removing().equals(after.removing())

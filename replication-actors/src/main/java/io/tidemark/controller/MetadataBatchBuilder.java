@@ -7,6 +7,7 @@ import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Builds one atomic batch of metadata records. Each record is applied immediately, so that later
@@ -105,5 +107,13 @@ public final class MetadataBatchBuilder {
     Map<Integer, Broker> brokers = new HashMap<>(image.brokers());
     offline.forEach(id -> brokers.computeIfPresent(id, (same, it) -> it.asFenced(false)));
     return new LeaderElection(brokers, topic.config(), isLoaded);
+  }
+
+  void changeNode(int brokerId, UnaryOperator<NodeState> change) {
+    NodeState before = image.nodes().of(brokerId);
+    NodeState after = change.apply(before);
+    if (!after.equals(before)) {
+      add(new MetadataRecord.NodeChanged(brokerId, after));
+    }
   }
 }

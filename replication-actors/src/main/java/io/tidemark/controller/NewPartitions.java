@@ -8,10 +8,12 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -54,7 +56,8 @@ public record NewPartitions(
 
   /** Null when the brokers can take these partitions. */
   Failed refusal(MetadataImage image) {
-    Map<Integer, Broker> brokers = image.brokers();
+    Map<Integer, Broker> brokers = new TreeMap<>();
+    image.activeBrokers().forEach(broker -> brokers.put(broker.id(), broker));
     if (brokers.values().stream().noneMatch(Broker::eligible)) {
       return refuse(
           ErrorCode.LEADER_NOT_AVAILABLE,
@@ -64,7 +67,7 @@ public record NewPartitions(
     if (replicationFactor < 1 || replicationFactor > brokers.size()) {
       return refuse(
           ErrorCode.INVALID_REPLICATION_FACTOR,
-          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of brokers, %d so far",
+          "topic '%s' cannot have replication factor %d; allowed: 1 to the number of active brokers, %d so far",
           topic,
           replicationFactor,
           brokers.size());
@@ -102,17 +105,28 @@ public record NewPartitions(
     for (List<Integer> replicas :
         assignment.isEmpty() ? placement(known.id(), image) : assignment) {
       changes.add(
-          new PartitionChanged(new PartitionId(known.id(), next++), election.create(replicas)));
+          new PartitionChanged(
+              new PartitionId(known.id(), next++),
+              election.create(replicas, !assignment.isEmpty())));
     }
   }
 
   private List<List<Integer>> placement(UUID topicId, MetadataImage image) {
-    ReplicaPlacement placement = new ReplicaPlacement(image.brokers().values());
+    ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
     List<Integer> preferred =
         image.partitions().values().stream().map(state -> state.replicas().get(0)).toList();
     int toss = Long.hashCode(topicId.getLeastSignificantBits());
     int shift = Long.hashCode(topicId.getMostSignificantBits());
     int start = placement.fewestLeaderships(preferred, replicationFactor, toss);
     return placement.place(count, replicationFactor, start, shift);
+  }
+
+  /** Leaves out full disks, as long as enough other brokers run. */
+  private List<Broker> candidates(MetadataImage image) {
+    List<Broker> withRoom =
+        image.activeBrokers().stream()
+            .filter(it -> it.eligible() && image.nodes().of(it.id()).disk() != NodeState.Disk.FULL)
+            .toList();
+    return withRoom.size() >= replicationFactor ? withRoom : image.activeBrokers();
   }
 }

@@ -6,6 +6,7 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.quorum.QuorumEffect.AnswerVoterChange;
 import io.tidemark.quorum.VoterChange;
 import java.util.List;
@@ -52,6 +53,12 @@ public final class QuorumRequests {
     }
     if (request instanceof ControllerRequest.AddVoter add) {
       Broker broker = view.committed().brokers().get(add.brokerId());
+      if (view.committed().nodes().of(add.brokerId()).mode() != NodeState.Mode.ACTIVE) {
+        return refuse(
+            ErrorCode.INVALID_REQUEST,
+            "broker %d cannot vote, because it is draining or has no storage",
+            add.brokerId());
+      }
       return broker == null
           ? refuse(
               ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", add.brokerId())

@@ -7,6 +7,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import java.util.Collections;
 import java.util.HashSet;
@@ -54,7 +55,19 @@ final class Reassignment {
           target,
           known);
     }
-    Assignment targetAssignment = present.to(target);
+    for (int id : target) {
+      NodeState.Mode mode = changes.image().nodes().of(id).mode();
+      if (mode != NodeState.Mode.ACTIVE && !state.replicas().contains(id)) {
+        return refuse(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "partition %s cannot be assigned to %s: broker %d %s",
+            request.partition(),
+            target,
+            id,
+            mode == NodeState.Mode.DRAINING ? "is draining; activate it first" : "has no storage");
+      }
+    }
+    Assignment targetAssignment = present.to(target).withPinned(true);
     Set<Integer> complete = new HashSet<>(state.isr());
     complete.addAll(state.elr());
     if (!complete.isEmpty() && Collections.disjoint(complete, targetAssignment.replicas())) {
@@ -67,6 +80,19 @@ final class Reassignment {
           complete);
     }
     changes.reelect(partition, (election, before) -> election.reassign(before, targetAssignment));
+    return new Done(ErrorCode.NONE);
+  }
+
+  static ControllerResponse unpin(String topic, MetadataBatchBuilder changes) {
+    List<PartitionId> partitions = changes.image().partitionsOf(topic);
+    if (partitions.isEmpty()) {
+      return refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "this topic does not exist");
+    }
+    for (PartitionId partition : partitions) {
+      changes.reelect(
+          partition,
+          (election, state) -> election.reassign(state, Assignment.of(state).withPinned(false)));
+    }
     return new Done(ErrorCode.NONE);
   }
 }

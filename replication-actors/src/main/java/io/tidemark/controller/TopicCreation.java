@@ -30,15 +30,21 @@ public final class TopicCreation {
 
   private TopicCreation() {}
 
-  /** Creates an internal topic, if it does not exist. */
+  /**
+   * Creates an internal topic, if it does not exist.
+   *
+   * @param voters how many voters the quorum is meant to have; fewer than the settings list, if the
+   *     cluster has shrunk
+   */
   static ControllerResponse createInternal(
-      CreateInternalTopic request, MetadataBatchBuilder changes) {
+      CreateInternalTopic request, int voters, MetadataBatchBuilder changes) {
     Topic known = changes.image().topicsByName().get(request.name());
     if (known != null) {
       return new ControllerResponse.TopicCreated(ErrorCode.NONE, known.id());
     }
-    int brokers = changes.image().brokers().size();
-    int replicas = Math.min(INTERNAL_REPLICAS, Math.max(brokers, request.brokers()));
+    int brokers = changes.image().activeBrokers().size();
+    int replicas =
+        Math.min(INTERNAL_REPLICAS, Math.max(brokers, Math.min(voters, request.brokers())));
     if (brokers < replicas) {
       return refuse(
           ErrorCode.LEADER_NOT_AVAILABLE,

@@ -33,6 +33,9 @@ final class UncleanElections {
   /** Maximum number of elections at the same time; others wait. */
   static final int MAX_AT_ONCE = 500;
 
+  /** After a forced recovery, the other nodes need this many timeouts to start. */
+  static final int RECOVERY_TIMEOUTS = 15;
+
   private final long timeoutNanos;
   private final Set<PartitionId> leaderless = new LinkedHashSet<>();
   private final Map<PartitionId, Poll> polls = new HashMap<>();
@@ -79,7 +82,10 @@ final class UncleanElections {
   }
 
   void request(PartitionId partition) {
-    requested.add(partition);
+    if (requested.add(partition)) {
+      // A poll after a forced recovery would wait much longer.
+      polls.remove(partition);
+    }
   }
 
   private void noticed(PartitionId partition, PartitionState state) {
@@ -117,7 +123,9 @@ final class UncleanElections {
         continue;
       }
       asked++;
-      Poll poll = polls.computeIfAbsent(partition, id -> new Poll(now + timeoutNanos));
+      boolean isRecovery = LeaderElection.awaitsRecovery(state) && !requested.contains(partition);
+      long patience = timeoutNanos * (isRecovery ? RECOVERY_TIMEOUTS : 1);
+      Poll poll = polls.computeIfAbsent(partition, id -> new Poll(now + patience));
       poll.ends
           .entrySet()
           .removeIf(
@@ -128,7 +136,8 @@ final class UncleanElections {
         requested.remove(partition);
       }
       boolean all = poll.ends.keySet().containsAll(state.replicas());
-      if (all || (now >= poll.decideAt && !poll.ends.isEmpty())) {
+      boolean suffices = isRecovery ? hasOldLog(poll, changes.image()) : !poll.ends.isEmpty();
+      if (all || (now >= poll.decideAt && suffices)) {
         int leader = furthest(candidates, poll.ends);
         effects.add(new Warn(describe(partition, state, leader, poll.ends, changes)));
         changes.add(new PartitionChanged(partition, election.electUncleanly(state, leader)));
@@ -140,6 +149,12 @@ final class UncleanElections {
             .forEach(to -> effects.add(new AskLogEnd(partition, to)));
       }
     }
+  }
+
+  /** A new, empty node must not lead while a silent one may have the records. */
+  private static boolean hasOldLog(Poll poll, MetadataImage image) {
+    return poll.ends.containsKey(image.nodes().survivor())
+        || poll.ends.values().stream().anyMatch(end -> end.lastEpoch() >= 0 || end.endOffset() > 0);
   }
 
   private static long epochOf(int broker, MetadataBatchBuilder changes) {

@@ -11,10 +11,13 @@ import io.tidemark.protocol.MetadataRecord.ClusterNamed;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.wire.WireSerializer;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -44,6 +47,8 @@ import org.pcollections.TreePMap;
  * @param acls the access rules
  * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
  *     their logs when it returns
+ * @param nodes the modes of nodes, and other facts that outlast their registrations
+ * @param settings those that were changed at run time
  */
 public record MetadataImage(
     long nextOffset,
@@ -55,7 +60,9 @@ public record MetadataImage(
     PMap<Integer, PSet<PartitionId>> assignments,
     long nextProducerId,
     Acls acls,
-    PSet<UUID> deletedTopics) {
+    PSet<UUID> deletedTopics,
+    Nodes nodes,
+    RuntimeSettings settings) {
   static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
@@ -69,7 +76,9 @@ public record MetadataImage(
           HashTreePMap.empty(),
           0,
           Acls.NONE,
-          OrderedPSet.empty());
+          OrderedPSet.empty(),
+          Nodes.NONE,
+          RuntimeSettings.NONE);
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
@@ -104,6 +113,17 @@ public record MetadataImage(
       require(partitionsOn(r.brokerId()).isEmpty(), "broker %d has replicas", r.brokerId());
       draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
       draft.assignments = assignments.minus(r.brokerId());
+      draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
+      draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
+    } else if (record instanceof MetadataRecord.NodeChanged r) {
+      require(brokers.containsKey(r.brokerId()), "broker %d is not registered", r.brokerId());
+      draft.nodes = nodes.with(r.brokerId(), r.state());
+    } else if (record instanceof MetadataRecord.DirectoriesSeen r) {
+      draft.nodes = nodes.with(r);
+    } else if (record instanceof MetadataRecord.QuorumRecovered r) {
+      draft.nodes = nodes.recoveredOn(r.brokerId());
+    } else if (record instanceof MetadataRecord.SettingsChanged r) {
+      draft.settings = settings.with(r.owner(), r.values());
     } else if (record instanceof TopicCreated r) {
       require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
       require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
@@ -161,6 +181,13 @@ public record MetadataImage(
   public List<PartitionId> partitionsOn(int brokerId) {
     return assignments.getOrDefault(brokerId, HashTreePSet.empty()).stream()
         .sorted(BY_TOPIC_AND_NUMBER)
+        .toList();
+  }
+
+  /** The brokers that may get replicas and votes, whether they run or not. */
+  public List<Broker> activeBrokers() {
+    return brokers.values().stream()
+        .filter(it -> nodes.of(it.id()).mode() == NodeState.Mode.ACTIVE)
         .toList();
   }
 
@@ -245,6 +272,8 @@ public record MetadataImage(
     private long nextProducerId;
     private Acls acls;
     private PSet<UUID> deletedTopics;
+    private Nodes nodes;
+    private RuntimeSettings settings;
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;
@@ -256,6 +285,8 @@ public record MetadataImage(
       nextProducerId = image.nextProducerId;
       acls = image.acls;
       deletedTopics = image.deletedTopics;
+      nodes = image.nodes;
+      settings = image.settings;
     }
 
     private void put(Topic topic) {
@@ -314,7 +345,9 @@ public record MetadataImage(
           assignments,
           nextProducerId,
           acls,
-          deletedTopics);
+          deletedTopics,
+          nodes,
+          settings);
     }
   }
 }

@@ -58,6 +58,10 @@ public final class MetadataRecordCodec {
     @JsonSubTypes.Type(value = MetadataRecord.NoOperation.class, name = "no-operation"),
     @JsonSubTypes.Type(value = MetadataRecord.AclCreated.class, name = "acl-created"),
     @JsonSubTypes.Type(value = MetadataRecord.AclDeleted.class, name = "acl-deleted"),
+    @JsonSubTypes.Type(value = MetadataRecord.NodeChanged.class, name = "node-changed"),
+    @JsonSubTypes.Type(value = MetadataRecord.DirectoriesSeen.class, name = "directories-seen"),
+    @JsonSubTypes.Type(value = MetadataRecord.SettingsChanged.class, name = "settings-changed"),
+    @JsonSubTypes.Type(value = MetadataRecord.QuorumRecovered.class, name = "quorum-recovered"),
   })
   private interface Kinds {}
 
@@ -76,7 +80,9 @@ public final class MetadataRecordCodec {
     "recovering",
     "adding",
     "removing",
-    "offline"
+    "offline",
+    "uncleanEpoch",
+    "pinned"
   })
   private interface ByPosition {}
 }

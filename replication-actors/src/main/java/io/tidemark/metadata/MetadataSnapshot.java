@@ -46,6 +46,11 @@ public final class MetadataSnapshot {
           .partitionsOf(topic.name())
           .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
     }
+    records.addAll(image.nodes().records());
+    image
+        .settings()
+        .all()
+        .forEach((owner, values) -> records.add(new MetadataRecord.SettingsChanged(owner, values)));
     image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
     image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
     records.add(new ProducerIdsGiven(image.nextProducerId()));

@@ -235,6 +235,9 @@ public final class QuorumCore {
 
   private void helloArrived(long token, HelloRequest request, QuorumStep step) {
     addresses.advertisedBy(request.id(), request.directoryId(), request.address());
+    if (request.invites()) {
+      timeouts.invitedBy(request.address());
+    }
     boolean blank =
         me.bootstrap() == Bootstrap.TOGETHER
             && voters().isEmpty()

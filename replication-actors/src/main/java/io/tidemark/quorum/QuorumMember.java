@@ -36,6 +36,11 @@ public record QuorumMember(
     this(self, directoryId, address, voterAddresses, Bootstrap.TOGETHER);
   }
 
+  /** The addresses of the nodes that become voters when they first run. */
+  public List<String> lateVoters() {
+    return bootstrap == Bootstrap.MANUAL ? voterAddresses : List.of();
+  }
+
   boolean isAmongFirstVoters() {
     return voterAddresses.contains(address);
   }

@@ -137,9 +137,9 @@ class Roles {
     voters = newer;
     if (hasLostVote() && !hadLostVote) {
       String message =
-          "broker %d was a voter with another directory. With the current directory it cannot vote until"
-              + " you call removeVoter(%d) and then addVoter(%d)";
-      warn(message.formatted(me.self(), me.self(), me.self()), step);
+          "broker %d was a voter with another directory. It cannot vote until it has caught up; the"
+              + " controller then makes it a voter again";
+      warn(message.formatted(me.self()), step);
     }
   }
 

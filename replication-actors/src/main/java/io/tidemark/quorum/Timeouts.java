@@ -17,6 +17,9 @@ final class Timeouts {
   /** Number of members that have not answered the last Hello. */
   private int awaitedHellos;
 
+  /** The address of the last controller that has invited this member; null for none. */
+  private String inviter;
+
   Timeouts(QuorumMember me, QuorumSettings settings, Roles roles) {
     this.me = me;
     this.settings = settings;
@@ -116,11 +119,18 @@ final class Timeouts {
     return roles.mayBeElected() && !retiring;
   }
 
+  void invitedBy(String address) {
+    inviter = address;
+  }
+
   /** Asks all members again each time, because their answers may have changed. */
   void sendHello(boolean blank, QuorumStep step) {
     HelloRequest hello = roles.hello(blank);
     Set<String> addresses = new LinkedHashSet<>(me.voterAddresses());
     roles.voters.list().stream().map(Voter::address).forEach(addresses::add);
+    if (inviter != null) {
+      addresses.add(inviter);
+    }
     addresses.remove(me.address());
     awaitedHellos = addresses.size();
     addresses.forEach(address -> step.add(new QuorumEffect.SendHello(address, hello)));

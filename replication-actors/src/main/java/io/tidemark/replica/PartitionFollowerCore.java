@@ -68,8 +68,10 @@ final class PartitionFollowerCore implements Role.Active {
 
   @Override
   public void viewChanged(PartitionView newer, Step step) {
-    follower.setInSync(
-        newer.state().isr().contains(follower.following().self()), throttle, step.now());
+    int self = follower.following().self();
+    Throttle limits = newer.state().adding().contains(self) ? throttle.ofMoves() : throttle;
+    follower.setInSync(newer.state().isr().contains(self), limits, step.now());
+    follower.keepCommittedSince(newer.state().uncleanEpoch());
   }
 
   @Override
@@ -90,6 +92,10 @@ final class PartitionFollowerCore implements Role.Active {
   @Override
   public long nextRequestId() {
     return follower.nextRequestId();
+  }
+
+  boolean isAheadOfLeader() {
+    return follower.isAheadOfLeader();
   }
 
   long badBatches() {

@@ -396,6 +396,11 @@ public class ReplicaCore {
         + (role instanceof PartitionFollowerCore following ? following.badBatches() : 0);
   }
 
+  /** Returns whether this replica keeps committed records that its leader lacks. */
+  public boolean isAheadOfLeader() {
+    return role instanceof PartitionFollowerCore following && following.isAheadOfLeader();
+  }
+
   /** −1 until the first metadata has arrived. */
   public int leaderEpoch() {
     return view == null ? -1 : view.state().leaderEpoch();

@@ -7,6 +7,7 @@ import io.tidemark.protocol.PartitionId;
  *
  * @param failure why the replica is offline; null when its log works
  * @param damaged whether its log has unreadable records
+ * @param aheadOfLeader whether it keeps committed records that its leader lacks
  */
 public record ReplicaStatus(
     PartitionId partition,
@@ -15,7 +16,8 @@ public record ReplicaStatus(
     long highWatermark,
     String failure,
     boolean damaged,
-    CompactionStatus compaction) {
+    CompactionStatus compaction,
+    boolean aheadOfLeader) {
   /** A replica that is not compacted. */
   public ReplicaStatus(
       PartitionId partition,
@@ -24,6 +26,14 @@ public record ReplicaStatus(
       long highWatermark,
       String failure,
       boolean damaged) {
-    this(partition, startOffset, endOffset, highWatermark, failure, damaged, CompactionStatus.NONE);
+    this(
+        partition,
+        startOffset,
+        endOffset,
+        highWatermark,
+        failure,
+        damaged,
+        CompactionStatus.NONE,
+        false);
   }
 }

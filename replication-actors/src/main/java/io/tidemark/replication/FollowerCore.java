@@ -51,7 +51,7 @@ public final class FollowerCore {
     WRITING,
     /** Pausing after a failure, or waiting for permission to catch up. */
     BACKING_OFF,
-    /** The leader has a newer epoch than this replica; waiting for new metadata. */
+    /** The leader has a newer epoch, or lacks committed records; waiting for new metadata. */
     FENCED
   }
 
@@ -87,6 +87,11 @@ public final class FollowerCore {
 
   /** The leader's cleaning pass whose result this follower copies; −1 for none. */
   private long copiedPass = -1;
+
+  /** See {@link #keepCommittedSince}. A quorum member has its own rule. */
+  private int uncleanEpoch = Integer.MAX_VALUE;
+
+  private boolean aheadOfLeader;
 
   /**
    * @param firstRequestId higher than all earlier request IDs of this replica
@@ -125,6 +130,16 @@ public final class FollowerCore {
       catchUp = null;
       deadline = phase == Phase.BACKING_OFF ? now : deadline;
     }
+  }
+
+  /** From now on, it never truncates records that were committed in this epoch or a later one. */
+  public void keepCommittedSince(int lastUncleanEpoch) {
+    uncleanEpoch = lastUncleanEpoch;
+  }
+
+  /** Returns whether it has stopped following, because the leader lacks committed records. */
+  public boolean isAheadOfLeader() {
+    return aheadOfLeader;
   }
 
   /** Stops following or pauses, so that other replicas can catch up. */
@@ -317,6 +332,9 @@ public final class FollowerCore {
    * again, to learn which transactions are open.
    */
   private void cut(long end, long startOfLeader, Step step) {
+    if (refusesToLose(end, step)) {
+      return;
+    }
     reportCut(writer.log(), end, step);
     if (end < writer.log().transactions().undoableFrom()) {
       leaderHighWatermark = startOfLeader;
@@ -324,6 +342,26 @@ public final class FollowerCore {
     } else {
       write(new LogTruncated(end), step);
     }
+  }
+
+  /**
+   * Only an unclean election may lose committed records. Without one, the leader's disk has gone
+   * back in time, and this log may be the last copy.
+   */
+  private boolean refusesToLose(long from, Step step) {
+    LogState log = writer.log();
+    aheadOfLeader =
+        Math.max(from, log.startOffset()) < highWatermark
+            && log.epochs().epochAt(highWatermark - 1) >= uncleanEpoch;
+    if (aheadOfLeader) {
+      String message =
+          "broker %d leads epoch %d, but lacks the committed records from offset %d to %d; it may run on an old copy of its directory. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/operating.md";
+      step.add(
+          new Report(
+              true, message.formatted(who.leader(), who.leaderEpoch(), from, highWatermark)));
+      fenced();
+    }
+    return aheadOfLeader;
   }
 
   private void reportCut(LogState log, long end, Step step) {
@@ -386,6 +424,9 @@ public final class FollowerCore {
 
   /** The two logs have no offset in common, so this log starts again at the leader's. */
   private void restart(long offset, Step step) {
+    if (refusesToLose(offset, step)) {
+      return;
+    }
     leaderHighWatermark = offset;
     LogState log = writer.log();
     step.add(

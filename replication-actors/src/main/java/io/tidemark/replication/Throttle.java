@@ -13,24 +13,51 @@ import java.util.function.LongFunction;
  * @param turns limits how many followers that are far behind fetch at the same time
  * @param nearTurns the same limit for followers that lack only a little
  * @param cleaning limits the cleaning passes
+ * @param moves limits data that the new replicas of moving partitions receive, as a part of {@code
+ *     fromLeaders}
  */
 public record Throttle(
     TokenBucket toFollowers,
     TokenBucket fromLeaders,
     CatchUpScheduler turns,
     CatchUpScheduler nearTurns,
-    CleanerTurn cleaning) {
+    CleanerTurn cleaning,
+    TokenBucket moves) {
   public Throttle(
       TokenBucket toFollowers,
       TokenBucket fromLeaders,
       CatchUpScheduler turns,
       CatchUpScheduler nearTurns) {
-    this(toFollowers, fromLeaders, turns, nearTurns, new CleanerTurn(CleanerSizes.DEFAULT));
+    this(
+        toFollowers,
+        fromLeaders,
+        turns,
+        nearTurns,
+        new CleanerTurn(CleanerSizes.DEFAULT),
+        new TokenBucket(0));
   }
 
   /** Returns the same limits with another turn for cleaning passes. */
   public Throttle with(CleanerTurn other) {
-    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, other);
+    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, other, moves);
+  }
+
+  /** The limits for a replica that a move adds. */
+  public Throttle ofMoves() {
+    TokenBucket both =
+        new TokenBucket(0) {
+          @Override
+          public void take(long bytes, long now) {
+            fromLeaders.take(bytes, now);
+            moves.take(bytes, now);
+          }
+
+          @Override
+          public long opensAt(long now) {
+            return Math.max(fromLeaders.opensAt(now), moves.opensAt(now));
+          }
+        };
+    return new Throttle(toFollowers, both, turns, nearTurns, cleaning, moves);
   }
 
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
@@ -62,6 +89,8 @@ public record Throttle(
         bucket.apply(bytesPerSecond),
         bucket.apply(bytesPerSecond),
         scheduler.apply(turns),
-        scheduler.apply(MAX_TURNS));
+        scheduler.apply(MAX_TURNS),
+        new CleanerTurn(CleanerSizes.DEFAULT),
+        bucket.apply(0));
   }
 }

@@ -11,7 +11,7 @@ package io.tidemark.replication;
 public class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final long bytesPerSecond;
+  private long bytesPerSecond;
   private double tokens;
   private long filledAt;
   private boolean filled;
@@ -21,6 +21,15 @@ public class TokenBucket {
    */
   public TokenBucket(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Changes the limit; 0 for none. A debt from the old limit is dropped. */
+  public void setRate(long newBytesPerSecond) {
+    if (newBytesPerSecond != bytesPerSecond) {
+      bytesPerSecond = newBytesPerSecond;
+      tokens = 0;
+      filled = false;
+    }
   }
 
   /** Counts bytes that have been sent. */

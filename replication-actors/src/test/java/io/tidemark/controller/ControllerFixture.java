@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.common.QuorumDescription;
 import io.tidemark.controller.ControllerEffect.Append;
 import io.tidemark.controller.ControllerEffect.AskLogEnd;
 import io.tidemark.controller.ControllerEffect.Reply;
@@ -13,6 +14,8 @@ import io.tidemark.controller.ControllerInput.Committed;
 import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.TopicConfig;
@@ -31,6 +34,7 @@ import io.tidemark.protocol.ControllerResponse.TopicCreated;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.quorum.VoterChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,6 +50,8 @@ public final class ControllerFixture {
   final List<List<MetadataRecord>> batches = new ArrayList<>();
   final List<AskLogEnd> asked = new ArrayList<>();
   final List<String> warnings = new ArrayList<>();
+  final List<Voter> voters = new ArrayList<>();
+  final List<String> lateVoters = new ArrayList<>();
   private final Map<Integer, LogEndReported> logEnds = new HashMap<>();
   final ControllerCore core;
   private long topics;
@@ -103,6 +109,12 @@ public final class ControllerFixture {
       } else if (effect instanceof AskLogEnd ask) {
         asked.add(ask);
         answer(ask);
+      } else if (effect instanceof ControllerEffect.ChangeVoters change) {
+        if (change.change() instanceof VoterChange.Add add) {
+          voters.add(add.voter());
+        } else if (change.change() instanceof VoterChange.Remove remove) {
+          voters.removeIf(it -> it.id() == remove.id());
+        }
       } else if (effect instanceof Warn warning) {
         warnings.add(warning.message());
       }
@@ -137,6 +149,20 @@ public final class ControllerFixture {
     send(new Tick());
   }
 
+  /** The registered brokers with these ids vote with their present directories. */
+  void vote(int... ids) {
+    for (int id : ids) {
+      Broker broker = image.brokers().get(id);
+      voters.add(new Voter(id, broker.directoryId(), broker.address()));
+    }
+  }
+
+  /** One step of healing. The quorum makes each change of the voters at once. */
+  public void heal() {
+    var quorum = new QuorumDescription(1, 1, image.nextOffset(), List.of(), List.of());
+    send(new ControllerInput.Heal(List.copyOf(voters), quorum, lateVoters));
+  }
+
   long post(ControllerRequest request) {
     long sent = ++token;
     send(new Requested(sent, request));
@@ -169,7 +195,7 @@ public final class ControllerFixture {
     return register(registration(id, incarnation, clean, directory));
   }
 
-  private ControllerResponse register(RegisterBroker request) {
+  ControllerResponse register(RegisterBroker request) {
     int id = request.brokerId();
     ControllerResponse response = ask(request);
     if (response instanceof BrokerRegistered registered) {

@@ -183,6 +183,7 @@ class AdministrationTest {
     cluster.start(4);
     succeeds(new DrainBroker(1));
     changesNothing(ErrorCode.NONE, new DrainBroker(1));
+    cluster.heal();
     for (PartitionId partition : List.of(orders, wide)) {
       cluster.propose(partition, cluster.state(partition).replicas());
     }

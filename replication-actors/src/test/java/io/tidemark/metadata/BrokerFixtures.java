@@ -63,7 +63,8 @@ public final class BrokerFixtures {
         clean,
         lost,
         "",
-        0);
+        0,
+        false);
   }
 
   public static BrokerRegistered registered(
@@ -76,5 +77,22 @@ public final class BrokerFixtures {
       int maxMessageBytes) {
     return new BrokerRegistered(
         id, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, "", 0);
+  }
+
+  public static RegisterBroker withoutStorage(RegisterBroker r) {
+    return new RegisterBroker(
+        r.brokerId(),
+        r.incarnation(),
+        r.directoryId(),
+        r.clusterId(),
+        r.address(),
+        r.livenessPort(),
+        r.rack(),
+        r.maxMessageBytes(),
+        r.clean(),
+        r.lost(),
+        "",
+        0,
+        true);
   }
 }

@@ -18,7 +18,9 @@ import io.tidemark.protocol.MetadataRecord.NoOperation;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.SettingsOwner;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -76,6 +78,11 @@ class MetadataRecordCodecTest {
                   List.of(2))),
           new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")),
           new MetadataRecord.TopicDeleted(ID),
+          new MetadataRecord.NodeChanged(
+              1, new NodeState(NodeState.Mode.DRAINING, true, NodeState.Disk.FULL, 2)),
+          new MetadataRecord.DirectoriesSeen(List.of(new MetadataRecord.DirectorySeen(ID, 7))),
+          new MetadataRecord.SettingsChanged(SettingsOwner.broker(1), Map.of("rate", "1")),
+          new MetadataRecord.QuorumRecovered(3),
           new NoOperation(),
           new ProducerIdsGiven(1_000));
 

@@ -311,7 +311,7 @@ class VoterChangesTest {
 
     assertEquals(1, reports.size());
     assertTrue(reports.get(0).warning());
-    assertTrue(reports.get(0).message().contains("removeVoter(1)"), reports.get(0).message());
+    assertTrue(reports.get(0).message().contains("cannot vote"), reports.get(0).message());
     member.pass(1_000);
     assertEquals(List.of(), member.replica(ReplicaEffect.Report.class));
     assertEquals(List.of(), LoneMember.restartedWith().replica(ReplicaEffect.Report.class));

@@ -200,6 +200,7 @@ class FetchAheadTest {
 
   @Test
   void the_log_is_not_truncated_while_a_write_is_pending() {
+    scenario.uncleanEpoch = 1;
     begin();
     scenario.deliver(fetch());
     FetchResponse diverging = FetchResponse.of(10, 0, A, 1).divergingAt(0, 0);

@@ -174,7 +174,7 @@ class LogScenariosTest {
   void s35_a_follower_ahead_of_an_unclean_leader_truncates_warns_and_keeps_running() {
     a.upTo(8, 0).withHighWatermark(8);
     b.upTo(8, 0).upTo(12, 0).withHighWatermark(12);
-    scenario.elect(A, 1, A);
+    scenario.electUncleanly(A, 1);
 
     scenario.settle();
 
@@ -190,7 +190,7 @@ class LogScenariosTest {
     a.upTo(8, 0).withHighWatermark(8);
     b.startingAt(20);
     b.upTo(25, 1).withHighWatermark(25);
-    scenario.elect(A, 2, A);
+    scenario.electUncleanly(A, 2);
 
     scenario.settle();
 

@@ -123,4 +123,8 @@ public final class SimReplica {
       }
     };
   }
+
+  public static PartitionView with(PartitionView view, PartitionState state) {
+    return view.with(state);
+  }
 }

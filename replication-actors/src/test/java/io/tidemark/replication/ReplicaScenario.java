@@ -100,6 +100,9 @@ public final class ReplicaScenario {
     this(ReplicaSettings.DEFAULT, ids);
   }
 
+  /** The epoch of the last unclean election. */
+  public int uncleanEpoch;
+
   public ReplicaScenario(ReplicaSettings settings, int... ids) {
     this.settings = settings;
     List<Integer> assignment = new ArrayList<>();
@@ -160,6 +163,7 @@ public final class ReplicaScenario {
 
   /** Its log is the partition's from now on, whatever it lacks. */
   public void electUncleanly(int leader, int leaderEpoch) {
+    uncleanEpoch = leaderEpoch;
     state =
         new PartitionState(
             state.replicas(),
@@ -170,6 +174,22 @@ public final class ReplicaScenario {
             state.partitionEpoch() + 1,
             true);
     sendViews();
+  }
+
+  private PartitionState withUncleanEpoch() {
+    return new PartitionState(
+        state.replicas(),
+        state.isr(),
+        state.elr(),
+        state.leader(),
+        state.leaderEpoch(),
+        state.partitionEpoch(),
+        state.recovering(),
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        uncleanEpoch,
+        false);
   }
 
   /** The replica leaves the ISR for the ELR: it has all that is committed. */
@@ -204,7 +224,8 @@ public final class ReplicaScenario {
         peers.put(peer.id, new Peer(peer.brokerEpoch, peer.eligible, peer.rack));
       }
     }
-    return new PartitionView(PARTITION, state, self.brokerEpoch, self.rack, topic, peers);
+    return new PartitionView(
+        PARTITION, withUncleanEpoch(), self.brokerEpoch, self.rack, topic, peers);
   }
 
   private void start(ScenarioReplica replica) {

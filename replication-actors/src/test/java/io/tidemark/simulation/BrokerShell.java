@@ -71,21 +71,23 @@ final class BrokerShell {
             new TokenBucket(bytes),
             new CatchUpScheduler(sim.shape.catchUps()),
             new CatchUpScheduler(sim.shape.catchUps()),
-            new CleanerTurn(sim.compaction.sizes()));
+            new CleanerTurn(sim.compaction.sizes()),
+            new TokenBucket(0));
     this.core =
         sim.rules.broker(
             new BrokerCore.Setup(
-                BrokerFixtures.registration(
-                    node.id,
-                    sim.random.uuid(),
-                    node.directory(),
-                    null,
-                    ClusterTopology.address(node.id),
-                    0,
-                    "rack" + node.id % 2,
-                    1 << 20,
-                    clean,
-                    lost),
+                sim.faults.operations.withMode(
+                    BrokerFixtures.registration(
+                        node.id,
+                        sim.random.uuid(),
+                        node.directory(),
+                        null,
+                        ClusterTopology.address(node.id),
+                        0,
+                        "rack" + node.id % 2,
+                        1 << 20,
+                        clean,
+                        lost)),
                 node.stored(),
                 node.quarantined(),
                 sim.shape.voters(),

@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.HealingSettings;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.quorum.QuorumSettings;
@@ -80,10 +81,11 @@ record ClusterTopology(
     int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
     nodes = profile.isScripted() ? 3 : nodes;
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
+    boolean heals = profile == Profile.OPERATIONS;
     List<TopicSpec> topics = new ArrayList<>();
     int count = profile.hasCoordinators() || profile.hasMachines() ? 1 : 1 + random.below(2);
     for (int i = 0; i < count; i++) {
-      topics.add(topic("topic" + i, profile, nodes, random));
+      topics.add(topic("topic" + i, profile, heals ? 3 : nodes, random));
     }
     boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
@@ -91,8 +93,8 @@ record ClusterTopology(
     int pendingBytes =
         !profile.hasCoordinators() && !profile.hasMachines() && random.happens(0.2) ? 500 : 1 << 20;
     return new ClusterTopology(
-        nodes,
-        voters,
+        heals ? OperationFaults.NODES : nodes,
+        heals ? 3 : voters,
         random.happens(0.5),
         topics,
         profile.odd && random.happens(0.2) ? 2_000 : 0,
@@ -105,13 +107,15 @@ record ClusterTopology(
             80,
             20,
             80,
-            random.happens(0.4) ? 1 : 1 << 16,
+            random.happens(0.4) && !heals ? 1 : 1 << 16,
             random.happens(0.6) ? 500 + random.below(4_000) : 4 << 20),
         new ControllerSettings(
             Duration.ofMillis(900),
             random.happens(0.2) ? 3 : 1_000,
             Duration.ofMillis(1_500),
-            Map.of()));
+            Map.of(),
+            new HealingSettings(
+                Duration.ofMillis(600), Duration.ofMillis(300), Duration.ofMillis(100))));
   }
 
   private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom random) {

@@ -15,6 +15,7 @@ import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.simulation.Scheduler.Kind;
+import java.util.List;
 
 /** The controller of a process, which decides while its member leads the quorum. */
 final class ControllerShell {
@@ -52,7 +53,7 @@ final class ControllerShell {
 
   /** It begins when all that was committed before it is known. */
   private void activate() {
-    activation.activate(quorum.image()).ifPresent(this::activated);
+    activation.activate(sim.rules.inherited(quorum.image())).ifPresent(this::activated);
   }
 
   private void activated(ControllerInput.Activated activated) {
@@ -70,9 +71,18 @@ final class ControllerShell {
         () -> {
           if (isActive() && activations == mine && quorum.isAlive()) {
             control(new ControllerInput.Tick());
+            heal();
             tick(mine);
           }
         });
+  }
+
+  private void heal() {
+    QuorumCore member = quorum.core();
+    if (sim.profile == Profile.OPERATIONS && member.isLeader()) {
+      quorum.greetAbsent();
+      control(new ControllerInput.Heal(member.voters(), member.describe(node.clock()), List.of()));
+    }
   }
 
   void deactivate() {
@@ -113,8 +123,14 @@ final class ControllerShell {
   }
 
   private void control(ControllerInput input) {
-    for (ControllerEffect effect : core.on(input, node.clock())) {
-      if (effect instanceof ControllerEffect.Reply reply) {
+    for (ControllerEffect wanted : core.on(input, node.clock())) {
+      ControllerEffect effect = sim.rules.controllerEffect(wanted);
+      if (effect instanceof ControllerEffect.ChangeVoters voters) {
+        if (sim.faults.voters().mayChangeVoters()) {
+          sim.coverage.count("voter-healed");
+          quorum.changeVoters(voters.change());
+        }
+      } else if (effect instanceof ControllerEffect.Reply reply) {
         quorum.answer(reply.token(), reply.response());
       } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
         askLogEnd(ask);

@@ -63,7 +63,7 @@ final class ExpectedCoverage {
     List<String> names = new ArrayList<>();
     if (profile == Profile.HOSTILE) {
       for (Fault.Kind kind : Fault.Kind.values()) {
-        if (!kind.needsCompaction()) {
+        if (!kind.needsCompaction() && !kind.needsHealing()) {
           names.add(kind.counter());
         }
       }
@@ -73,6 +73,8 @@ final class ExpectedCoverage {
     }
     if (profile.hasMachines()) {
       names.addAll(List.of(MACHINES.split(" ")));
+    } else if (profile == Profile.OPERATIONS) {
+      names.addAll(OperationFaults.COVERAGE);
     } else if (profile.compacts()) {
       names.addAll(List.of(COMPACTION.split(" ")));
     }

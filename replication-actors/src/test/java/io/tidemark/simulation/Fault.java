@@ -47,7 +47,16 @@ record Fault(int index, long step, Kind kind, long salt) {
     FAIL_SNAPSHOTS,
     STRAY_MESSAGE,
     LEADER_FAILS_DURING_COPY,
-    CLEANED_LOG_DIVERGES;
+    CLEANED_LOG_DIVERGES,
+    JOIN,
+    DRAIN,
+    DIE_FOR_GOOD,
+    RETURN_FROM_OLD_COPY,
+    FORCED_RECOVERY;
+
+    boolean needsHealing() {
+      return compareTo(JOIN) >= 0 && compareTo(FORCED_RECOVERY) <= 0;
+    }
 
     boolean needsCompaction() {
       return this == LEADER_FAILS_DURING_COPY || this == CLEANED_LOG_DIVERGES;

@@ -71,6 +71,9 @@ final class FaultInjector {
       case STRAY_MESSAGE -> {
         return faults.voters().strayMessage(salt);
       }
+      case JOIN, DRAIN, DIE_FOR_GOOD, RETURN_FROM_OLD_COPY, FORCED_RECOVERY -> {
+        return faults.operations.inject(kind, salt);
+      }
       case CREATE_TOPIC -> sim.clients.create(faults.newTopic(salt));
       default -> {
         Node target = target(kind);

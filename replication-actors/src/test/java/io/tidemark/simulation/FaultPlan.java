@@ -111,6 +111,19 @@ final class FaultPlan {
     if (profile == Profile.LEASES) {
       return random.oneOf(SILENCE);
     }
+    if (profile == Profile.OPERATIONS && random.happens(0.4)) {
+      return random.oneOf(
+          List.of(
+              Kind.JOIN,
+              Kind.JOIN,
+              Kind.DRAIN,
+              Kind.DRAIN,
+              Kind.DIE_FOR_GOOD,
+              Kind.WIPE_DISK,
+              Kind.RETURN_FROM_OLD_COPY,
+              Kind.RETURN_FROM_OLD_COPY,
+              Kind.FORCED_RECOVERY));
+    }
     if (profile.compacts() && !profile.hasMachines() && random.happens(0.2)) {
       return random.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
     }

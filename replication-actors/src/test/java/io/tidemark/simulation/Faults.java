@@ -26,6 +26,7 @@ final class Faults {
   private final List<Fault> plan;
   private final Simulation.FaultFilter filter;
   private final VoterFaultInjector voters;
+  final OperationFaults operations;
   private int next;
   private final PartitionFaults partitions;
   private boolean healed;
@@ -44,6 +45,7 @@ final class Faults {
     this.random = random;
     this.filter = filter;
     this.voters = new VoterFaultInjector(sim);
+    this.operations = new OperationFaults(sim);
     this.partitions = new PartitionFaults(sim, this);
   }
 
@@ -309,6 +311,7 @@ final class Faults {
       node.fullUntil = 0;
       node.cleanerHangsUntil = 0;
       node.setClock(0, 1);
+      node.hasJoined = true;
       if (!node.isUp()) {
         node.start();
       }

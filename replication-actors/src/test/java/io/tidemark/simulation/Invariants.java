@@ -3,6 +3,7 @@ package io.tidemark.simulation;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.QuorumEffect;
 import java.util.LinkedHashMap;
@@ -15,7 +16,7 @@ import java.util.UUID;
  */
 final class Invariants {
   private final Simulation sim;
-  private final QuorumWatch quorum;
+  private QuorumWatch quorum;
   private final Map<PartitionId, PartitionWatch> partitions = new LinkedHashMap<>();
   private MetadataImage image = MetadataImage.EMPTY;
 
@@ -50,20 +51,38 @@ final class Invariants {
   }
 
   void quorumEffect(QuorumShell member, QuorumEffect effect) {
-    quorum.effect(member, effect);
+    quorum.of(member.node).effect(member, effect);
   }
 
   void quorumStepped(QuorumShell member) {
-    quorum.stepped(member);
+    quorum.of(member.node).stepped(member);
   }
 
   MetadataImage imageAt(QuorumShell member, long highWatermark) {
-    return quorum.imageAt(member, highWatermark);
+    return quorum.of(member.node).imageAt(member, highWatermark);
   }
 
   /** The process has ended; what its disk lost is not known before it is asked for. */
   void ended(Node node) {
     sim.trace.mix(node.id);
+  }
+
+  /** A forced recovery has made the survivor's log the history of the cluster. */
+  void recovered(SimulatedLog log, MetadataImage newer) {
+    quorum = quorum.recovered(log, newer);
+    MetadataImage older = image;
+    image = newer;
+    newer.partitions().forEach((id, state) -> partition(id).changed(older.partition(id), state));
+  }
+
+  private void usesOnlyActiveNodes(PartitionState before, PartitionState after) {
+    for (int node : after.replicas()) {
+      NodeState.Mode mode = image.nodes().of(node).mode();
+      if (mode != NodeState.Mode.ACTIVE && (before == null || !before.replicas().contains(node))) {
+        throw new Violation(
+            "51", "node %d is %s, and gets a replica: %s".formatted(node, mode, after));
+      }
+    }
   }
 
   /** A batch of the metadata is committed. */
@@ -80,6 +99,7 @@ final class Invariants {
     for (Map.Entry<PartitionId, PartitionState> entry : newer.partitions().entrySet()) {
       PartitionState before = older.partition(entry.getKey());
       if (entry.getValue() != before) {
+        usesOnlyActiveNodes(before, entry.getValue());
         partition(entry.getKey()).changed(before, entry.getValue());
       }
     }
@@ -91,6 +111,12 @@ final class Invariants {
   private void brokerChanged(Node node, Broker before, Broker broker) {
     if (before != null && broker.epoch() < before.epoch()) {
       throw new Violation("9", "the epoch of broker %d went back".formatted(node.id));
+    }
+    if (node.isOldCopy
+        && node.isUp()
+        && broker.eligible()
+        && broker.incarnation().equals(node.broker().core().incarnation())) {
+      throw new Violation("50", node + " is in service on an old copy of its directory");
     }
     sim.coverage.count(broker.fenced() ? "broker-fenced" : "broker-unfenced");
     if (before != null && before.epoch() == broker.epoch()) {

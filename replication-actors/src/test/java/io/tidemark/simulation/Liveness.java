@@ -34,6 +34,9 @@ final class Liveness {
       return "no controller";
     }
     for (Node node : sim.nodes()) {
+      if (node.isDead) {
+        continue;
+      }
       if (!node.isUp() || node.quorum().image().nextOffset() != image.nextOffset()) {
         return node + " does not know the newest metadata";
       }
@@ -59,14 +62,23 @@ final class Liveness {
         return producer + " has not written all";
       }
     }
+    if (sim.profile == Profile.OPERATIONS) {
+      return sim.faults.operations.missing();
+    }
     return sim.profile.hasMachines() ? sim.machines.missing() : sim.transactions.missing();
   }
 
   private String missingOf(PartitionId id, PartitionState state, MetadataImage image) {
     List<Integer> whole =
-        state.replicas().stream().filter(it -> !sim.node(it).isDamaged(id)).toList();
+        state.replicas().stream()
+            .filter(it -> !sim.node(it).isDamaged(id) && !sim.node(it).isDead)
+            .toList();
     if (state.leader() == PartitionState.NO_LEADER) {
-      boolean unclean = image.topicsById().get(id.topicId()).config().uncleanLeaderElection();
+      // After a forced recovery, the election may wait for each replica.
+      boolean unclean =
+          state.uncleanEpoch() > state.leaderEpoch()
+              ? whole.equals(state.replicas())
+              : image.topicsById().get(id.topicId()).config().uncleanLeaderElection();
       boolean hopeless =
           whole.stream()
               .noneMatch(it -> unclean || state.isr().contains(it) || state.elr().contains(it));

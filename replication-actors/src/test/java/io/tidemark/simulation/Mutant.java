@@ -76,6 +76,13 @@ enum Mutant {
   UNCOMMITTED_STATE_KEPT(MachineMutants.UncommittedStateKept::new, Profile.MACHINES),
   READ_SEES_UNCOMMITTED(MachineMutants.ReadSeesUncommitted::new, Profile.MACHINES),
   TIMERS_NOT_RESTARTED(MachineMutants.TimersNotRestarted::new, Profile.MACHINES),
+  OLD_COPY_ACCEPTED(HealingMutants.OldCopyAccepted::new, Profile.OPERATIONS),
+  GENERATION_IGNORED(HealingMutants.GenerationIgnored::new, Profile.OPERATIONS),
+  VOTER_NOT_ADDED_AGAIN(HealingMutants.VoterNotAddedAgain::new, Profile.OPERATIONS),
+  MODES_FORGOTTEN(HealingMutants.ModesForgotten::new, Profile.OPERATIONS),
+  RECOVERY_WITHOUT_LEAP(HealingMutants.RecoveryWithoutLeap::new, Profile.OPERATIONS),
+  RECOVERY_TRUSTS_ISR(HealingMutants.RecoveryTrustsIsr::new, Profile.OPERATIONS),
+  UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new, Profile.OPERATIONS),
   LEASE_FROM_ANSWER(LeaseMutants.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMutants.Unconfirmed::new, Profile.LEASES),
   LEASE_REPORT_ACCEPTED(LeaseMutants.ReportAccepted::new, Profile.LEASES);

@@ -37,6 +37,19 @@ final class Node {
   long cleanerHangsUntil;
   private boolean unclean;
   private boolean lost;
+
+  /** Its process starts only after it has joined, and not after it has died for good. */
+  boolean hasJoined;
+
+  boolean isDead;
+  long generation;
+
+  /** Whether its disk went back in time, and still has the old directory ID. */
+  boolean isOldCopy;
+
+  /** Whether a message of a newer generation has reached it. */
+  boolean hasHeardOfRecovery;
+
   private final Set<PartitionId> removed = new LinkedHashSet<>();
   private final Set<PartitionId> damaged = new LinkedHashSet<>();
   private final Map<PartitionId, List<SimulatedLog>> quarantined = new LinkedHashMap<>();
@@ -45,6 +58,7 @@ final class Node {
     this.id = id;
     this.sim = sim;
     this.directory = sim.random.uuid();
+    this.hasJoined = sim.profile != Profile.OPERATIONS || id <= OperationFaults.FIRST_NODES;
     this.clockThen = sim.random.below(1_000_000 * MS);
     if (sim.profile == Profile.LEASES) {
       this.clockRate = 0.98 + sim.random.below(40) * 0.001;
@@ -140,7 +154,7 @@ final class Node {
 
   /** Whether acknowledged records are gone, and the controller does not know yet. */
   boolean hasLost() {
-    return lost;
+    return lost || isOldCopy;
   }
 
   /** Whose logs were removed by hand, which the controller does not know yet. */
@@ -240,6 +254,9 @@ final class Node {
 
   /** What is recovered is forced first: it counts again from now on. */
   void start() {
+    if (!hasJoined || isDead) {
+      return;
+    }
     logs.values().forEach(SimulatedLog::flush);
     metadata.flush();
     incarnation++;
@@ -304,10 +321,48 @@ final class Node {
     quarantined.clear();
     metadata = new SimulatedLog(PartitionId.METADATA);
     directory = sim.random.uuid();
+    generation = 0;
+    isOldCopy = false;
     unclean = true;
     lost = true;
     sim.invariants.newDisk(directory, metadata);
     sim.faults.voters().lostVoterSeen();
+  }
+
+  /** Whether it can still keep the promises that this directory has made. */
+  boolean hasVoteOf(UUID directoryId) {
+    return directory.equals(directoryId) && !isOldCopy;
+  }
+
+  /** Copies the disk. The result puts the copy back, while the node is down. */
+  Runnable copyDisk() {
+    SimulatedLog metadataThen = metadata.copy();
+    Map<PartitionId, SimulatedLog> logsThen = new LinkedHashMap<>();
+    logs.forEach((partition, log) -> logsThen.put(partition, log.copy()));
+    return () -> {
+      metadata = metadataThen;
+      logs.clear();
+      logs.putAll(logsThen);
+      damaged.clear();
+      quarantined.clear();
+      isOldCopy = true;
+      sim.faults.voters().lostVoterSeen();
+    };
+  }
+
+  /** The process ends, and its directory gets a new ID. */
+  void renew(long newGeneration) {
+    if (newGeneration == generation && !isOldCopy) {
+      throw new Violation("50", this + " is taken for an old copy, but is none");
+    }
+    sim.coverage.count(newGeneration == generation ? "old-copy-noticed" : "generation-learned");
+    crash();
+    lost |= isOldCopy;
+    isOldCopy = false;
+    generation = newGeneration;
+    directory = sim.random.uuid();
+    sim.invariants.newDisk(directory, metadata);
+    sim.faults.restartAfter(this, 20 * MS);
   }
 
   /** The log failed under a process that lives on: what the disk really holds is found out. */

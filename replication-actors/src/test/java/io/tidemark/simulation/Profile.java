@@ -18,6 +18,8 @@ enum Profile {
   MACHINES(7_000, 12, 0.005, 0.02, 0.005, 5, true, true),
   /** Three nodes with machines, without faults and callers: a test says what happens. */
   SCRIPTED_MACHINES(0, 0, 0, 0, 0, 0, false, false),
+  /** The hostile world, with a controller that heals, and with nodes that come and go. */
+  OPERATIONS(7_000, 22, 0.005, 0.02, 0.005, 5, true, true),
   /** Three nodes with coordinators, without faults and clients: a test says what happens. */
   SCRIPTED(0, 0, 0, 0, 0, 0, false, false);
 

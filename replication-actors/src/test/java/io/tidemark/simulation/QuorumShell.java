@@ -6,18 +6,23 @@ import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.QuorumMessage.HelloRequest;
 import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.quorum.DirectoryCheck;
+import io.tidemark.quorum.DirectoryCheck.Verdict;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.QuorumMember;
+import io.tidemark.quorum.VoterChange;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -29,6 +34,7 @@ final class QuorumShell {
   private final Simulation sim;
   private final QuorumCore core;
   private final ControllerShell controller;
+  private final DirectoryCheck check;
   private final Alarm alarm;
   private final PendingRequests pendingRequests = new PendingRequests();
   private MetadataImage image = MetadataImage.EMPTY;
@@ -49,6 +55,8 @@ final class QuorumShell {
             ClusterTopology.address(node.id),
             sim.shape.voterAddresses());
     this.core = sim.rules.quorum(member, sim.shape.quorum());
+    this.check =
+        sim.rules.directoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
     this.controller = new ControllerShell(this);
     this.alarm = new Alarm(node, "quorum", () -> give(new QuorumInput.TimePassed()));
   }
@@ -104,11 +112,16 @@ final class QuorumShell {
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
       applyMetadata(moved.highWatermark());
     } else if (effect instanceof QuorumEffect.SendVote vote) {
-      ask(
-          vote.to(),
-          vote.request(),
-          token -> new QuorumInput.VoteArrived(token, vote.request()),
-          answer -> new QuorumInput.VoteAnswered((VoteResponse) answer));
+      check
+          .expectationOf(vote.request().voterDirectory())
+          .ifPresent(
+              expected ->
+                  ask(
+                      vote.to(),
+                      vote.request(),
+                      (theirs, generation) -> theirs.expected(expected),
+                      token -> new QuorumInput.VoteArrived(token, vote.request()),
+                      answer -> new QuorumInput.VoteAnswered((VoteResponse) answer)));
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
       answer(answer.token(), answer.response());
     } else if (effect instanceof QuorumEffect.SendBegin begin) {
@@ -116,11 +129,7 @@ final class QuorumShell {
     } else if (effect instanceof QuorumEffect.SendEnd end) {
       tell(end.to(), end.message(), new QuorumInput.EndArrived(end.message()));
     } else if (effect instanceof QuorumEffect.SendHello hello) {
-      ask(
-          ClusterTopology.idOf(hello.address()),
-          hello.request(),
-          token -> new QuorumInput.HelloArrived(token, hello.request()),
-          answer -> new QuorumInput.HelloAnswered((HelloResponse) answer));
+      greet(hello.address(), hello.request());
     } else if (effect instanceof QuorumEffect.AnswerHello answer) {
       answer(answer.token(), answer.response());
     } else if (effect instanceof QuorumEffect.BecameLeader now) {
@@ -153,6 +162,7 @@ final class QuorumShell {
       ask(
           send.to(),
           send.request(),
+          (theirs, generation) -> theirs.asked(generation, send.request()),
           token -> new QuorumInput.Asked(token, send.request()),
           answer -> new QuorumInput.Answered(send.requestId(), (ReplicaResponse) answer));
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
@@ -186,24 +196,78 @@ final class QuorumShell {
   private void ask(
       int to,
       Object request,
+      BiFunction<DirectoryCheck, Long, Verdict> judge,
       LongFunction<QuorumInput> arrival,
       Function<Object, QuorumInput> result) {
     UUID sender = node.directory();
+    long generation = node.generation;
+    if (sim.faults.operations.keepsApart(node, sim.node(to))) {
+      return;
+    }
     sim.network.send(
         node.id,
         to,
         request,
         () -> {
           QuorumShell asked = sim.node(to).quorum();
-          if (!sender.equals(node.directory())) {
+          if (!node.hasVoteOf(sender) && !(isAlive() && node.isOldCopy)) {
             sim.faults.voters().lostVoterSeen();
           }
-          if (asked != null) {
+          if (asked == null) {
+            return;
+          }
+          long theirs = asked.node.generation;
+          asked.node.hasHeardOfRecovery |= generation > theirs;
+          Verdict verdict = judge.apply(asked.check, generation);
+          if (verdict instanceof DirectoryCheck.Refuse refusal) {
+            reply(to, theirs, refusal, () -> passes(check.expected(refusal.expected())));
+          } else if (asked.passes(verdict)) {
             asked.asked(
-                arrival,
-                answer -> sim.network.send(to, node.id, answer, () -> give(result.apply(answer))));
+                arrival, answer -> reply(to, theirs, answer, () -> give(result.apply(answer))));
           }
         });
+  }
+
+  private void reply(int from, long generation, Object answer, Runnable delivery) {
+    sim.network.send(
+        from,
+        node.id,
+        answer,
+        () -> {
+          if (isAlive()) {
+            node.hasHeardOfRecovery |= generation > node.generation;
+            delivery.run();
+          }
+        });
+  }
+
+  /** Carries out the verdict, and returns whether the quorum gets the message. */
+  private boolean passes(Verdict verdict) {
+    if (verdict instanceof DirectoryCheck.Adopt adopt) {
+      node.generation = adopt.generation();
+    } else if (verdict instanceof DirectoryCheck.Renew renew) {
+      node.renew(renew.generation());
+    }
+    return verdict instanceof DirectoryCheck.Accept;
+  }
+
+  private void greet(String address, HelloRequest hello) {
+    ask(
+        ClusterTopology.idOf(address),
+        hello,
+        DirectoryCheck::greeted,
+        token -> new QuorumInput.HelloArrived(token, hello),
+        answer -> new QuorumInput.HelloAnswered((HelloResponse) answer));
+  }
+
+  void greetAbsent() {
+    HelloRequest hello =
+        new HelloRequest(node.id, member.directoryId(), member.address(), false, true);
+    check.toGreet(node.clock()).forEach(address -> greet(address, hello));
+  }
+
+  void changeVoters(VoterChange change) {
+    give(new QuorumInput.VoterChangeRequested(pendingRequests.remember(answer -> {}), change));
   }
 
   private void asked(LongFunction<QuorumInput> request, Consumer<Object> requester) {

@@ -20,14 +20,45 @@ final class QuorumWatch {
   private final Invariants invariants;
   private final Simulation sim;
   private final LogOracle oracle = new LogOracle();
-  private final Map<UUID, SimulatedLog> disks = new HashMap<>();
+  private final Map<UUID, SimulatedLog> disks;
   private final Map<Integer, UUID> leaders = new HashMap<>();
   private final List<MetadataImage> images = new ArrayList<>();
-  private final Set<List<Voter>> sets = new HashSet<>();
+  private final Set<List<Voter>> sets;
+  private MetadataImage first = MetadataImage.EMPTY;
+
+  /** The watch of the generation before a forced recovery; null without one. */
+  private QuorumWatch older;
+
+  private boolean isReplaced;
 
   QuorumWatch(Simulation sim, Invariants invariants) {
+    this(sim, invariants, new HashMap<>(), new HashSet<>());
+  }
+
+  private QuorumWatch(
+      Simulation sim, Invariants invariants, Map<UUID, SimulatedLog> disks, Set<List<Voter>> sets) {
     this.sim = sim;
     this.invariants = invariants;
+    this.disks = disks;
+    this.sets = sets;
+  }
+
+  /** The watch of the next generation, which begins with the survivor's log. */
+  QuorumWatch recovered(SimulatedLog log, MetadataImage image) {
+    QuorumWatch next = new QuorumWatch(sim, invariants, disks, sets);
+    isReplaced = true;
+    sets.add(log.state().voters());
+    next.older = this;
+    next.first = image;
+    next.oracle.restart(log);
+    return next;
+  }
+
+  /** The watch of the generation that has written the node's log. */
+  QuorumWatch of(Node node) {
+    return older != null && node.metadata().state().startOffset() < first.nextOffset()
+        ? older
+        : this;
   }
 
   /** Of wiped ones too: what they acknowledged, they had. */
@@ -50,6 +81,9 @@ final class QuorumWatch {
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
       committed(member, moved.highWatermark());
     } else if (effect instanceof QuorumEffect.BecameLeader led) {
+      if (isReplaced) {
+        throw new Violation("52", member.node + " leads a second quorum after a forced recovery");
+      }
       SimulatedLog log = member.node.metadata();
       long before = oracle.endBefore(led.epoch());
       if (log.state().endOffset() < before) {
@@ -131,7 +165,7 @@ final class QuorumWatch {
     for (int i = known; i < oracle.committed().size(); i++) {
       SimulatedBatch batch = oracle.committed().get(i);
       isFlushedByMajority(member, batch);
-      MetadataImage before = images.isEmpty() ? MetadataImage.EMPTY : images.get(i - 1);
+      MetadataImage before = images.isEmpty() ? first : images.get(i - 1);
       MetadataImage after = sim.metadata.apply(before, batch.batch());
       images.add(after);
       invariants.committed(after);
@@ -160,7 +194,7 @@ final class QuorumWatch {
         high = middle;
       }
     }
-    return low == 0 ? MetadataImage.EMPTY : images.get(low - 1);
+    return low == 0 ? first : images.get(low - 1);
   }
 
   private static Violation violation(QuorumShell member, String what) {

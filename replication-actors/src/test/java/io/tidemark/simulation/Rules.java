@@ -4,18 +4,22 @@ import io.tidemark.broker.BrokerCore;
 import io.tidemark.broker.EndedSessions;
 import io.tidemark.broker.SessionLease;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.ControllerEffect;
 import io.tidemark.coordinator.ReplicatedState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.BatchSource;
 import io.tidemark.log.compaction.Cleaner;
 import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
+import io.tidemark.quorum.DirectoryCheck;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
@@ -25,7 +29,10 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * What the shells do for the cores, done right. A mutant overrides one thing, and does it wrong.
@@ -125,5 +132,28 @@ class Rules {
   void coordinate(
       CoordinatorRuntimeShell coordinators, Request<?> request, Consumer<Response> answer) {
     coordinators.take(request, answer);
+  }
+
+  DirectoryCheck directoryCheck(
+      UUID directory,
+      LongSupplier generation,
+      Supplier<LogState> log,
+      Supplier<MetadataImage> image) {
+    return new DirectoryCheck(directory, generation, log, image);
+  }
+
+  /** What the shell of the controller does for this effect; null for nothing. */
+  ControllerEffect controllerEffect(ControllerEffect effect) {
+    return effect;
+  }
+
+  /** The metadata with which a controller begins. */
+  MetadataImage inherited(MetadataImage committed) {
+    return committed;
+  }
+
+  /** The state of a partition after a forced recovery. */
+  PartitionState afterRecovery(PartitionState before, PartitionState distrusted) {
+    return distrusted;
   }
 }

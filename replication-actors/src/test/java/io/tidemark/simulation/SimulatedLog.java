@@ -65,6 +65,17 @@ final class SimulatedLog {
     states.add(LogState.EMPTY);
   }
 
+  /** What is written, as a log of its own. */
+  SimulatedLog copy() {
+    SimulatedLog copy = new SimulatedLog(partition, originals, rules);
+    for (LogEvent event : events.subList(0, written)) {
+      copy.begin(event);
+      copy.complete();
+    }
+    copy.flush();
+    return copy;
+  }
+
   PartitionId partition() {
     return partition;
   }

@@ -34,9 +34,25 @@ class SimulationTest {
 
     for (Fault.Kind fault : Fault.Kind.values()) {
       assertTrue(
-          fault.needsCompaction() || coverage.counts().get(fault.counter()) > 0,
+          fault.needsCompaction()
+              || fault.needsHealing()
+              || coverage.counts().get(fault.counter()) > 0,
           "never came: " + fault);
     }
+  }
+
+  @Test
+  void nodes_that_come_and_go_violate_nothing() {
+    Coverage coverage = new Coverage();
+    coverage.expect(OperationFaults.COVERAGE);
+    for (long seed = 1;
+        seed <= 15 || seed <= 200 && coverage.counts().values().stream().anyMatch(it -> it == 0);
+        seed++) {
+      isWell(run(seed, Profile.OPERATIONS, Mutant.NONE, coverage));
+    }
+
+    OperationFaults.COVERAGE.forEach(
+        it -> assertTrue(coverage.counts().get(it) > 0, "never came: " + it));
   }
 
   @TestFactory

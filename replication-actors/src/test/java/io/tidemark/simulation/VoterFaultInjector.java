@@ -58,7 +58,7 @@ final class VoterFaultInjector {
     long whole =
         set.stream()
             .filter(voter -> voter.id() != lost.id)
-            .filter(voter -> sim.node(voter.id()).directory().equals(voter.directoryId()))
+            .filter(voter -> sim.node(voter.id()).hasVoteOf(voter.directoryId()))
             .count();
     return whole > set.size() / 2;
   }

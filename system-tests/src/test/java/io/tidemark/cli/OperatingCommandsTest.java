@@ -60,6 +60,7 @@ class OperatingCommandsTest {
       OrdersTopic.create(cluster.start());
       look();
       loseNode();
+      loseMostVoters();
       removeNode();
       stallGroup();
     }
@@ -95,8 +96,27 @@ class OperatingCommandsTest {
 
     Directories.delete(cluster.nodes().dataOf(3));
     cluster.nodes().start(3);
-    cluster.awaitPage(1, STATUS, "VOTER_LOST");
-    run("A voter is lost", 0, "done", "done");
+    cluster.awaitPage(3, "/ready", "OK");
+    cluster.awaitPage(1, STATUS, HEALTHY);
+    run("Pause the moves", 0, "done", "done");
+  }
+
+  private void loseMostVoters() throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.nodes().kill(node);
+    }
+    Directories.delete(cluster.nodes().dataOf(1));
+    Directories.delete(cluster.nodes().dataOf(2));
+    run(
+        "Most voters are lost for good",
+        0,
+        "in sync here, as far as this node knows: 6",
+        "Node 3 is the only voter");
+    for (int node = 3; node >= 1; node--) {
+      cluster.nodes().start(node);
+    }
+    cluster.awaitPage(1, "/ready", "OK");
+    cluster.awaitPage(2, "/ready", "OK");
     cluster.awaitPage(1, STATUS, HEALTHY);
   }
 
@@ -111,11 +131,12 @@ class OperatingCommandsTest {
         BlockingCalls.await(admin.reassignPartition(topic, partition, List.of(1, 2)));
       }
     }
-    cluster.awaitPage(1, STATUS, "\"replicas\":0");
+    run("Remove a node", 0, "done");
+    cluster.awaitPage(1, STATUS, "has only its vote left");
     assertThrows(TopicException.class, () -> BlockingCalls.await(admin.unregisterBroker(3)));
     cluster.nodes().kill(3);
     cluster.awaitPage(1, STATUS, "NODE_DOWN");
-    run("Add or remove a node", 0, "done", "done");
+    run("Remove a voter without a successor", 0, "done", "done");
     cluster.awaitPage(1, STATUS, "in sync on 2 nodes");
     BlockingCalls.await(admin.unregisterBroker(3));
   }

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.cli.local.Directories;
+import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.inspect.FoundEntry;
 import io.tidemark.inspect.StorageInspection;
+import io.tidemark.processes.Polling;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.actor.PartitionReplica;
 import java.io.IOException;
@@ -81,28 +83,42 @@ class WipedDisk {
 
   @Test
   @Order(2)
-  void a_wiped_voter_does_not_vote_again() throws Exception {
+  void a_wiped_voter_votes_again_after_the_controller_has_recorded_its_new_directory()
+      throws Exception {
     cluster.conduct(
-        "a controller is elected without the wiped node",
+        "a controller is elected with the vote of the wiped node",
         () -> {
           int controller = controllerSeenBy(others);
           int voter = others.stream().filter(id -> id != controller).findFirst().orElseThrow();
 
+          String directory = directoryIdOf(wiped);
+          TidemarkAdmin admin = cluster.clientAt(others).admin();
+          Polling.until(
+              "the new directory among the voters",
+              () -> await(admin.describeQuorum()),
+              quorum ->
+                  quorum.voters().stream()
+                      .anyMatch(
+                          it ->
+                              it.directoryId().toString().equals(directory)
+                                  && it.endOffset() >= quorum.highWatermark()));
+
           cluster.exit(controller);
           cluster.awaitTopic(
-              cluster.clientAt(List.of(voter)), TOPIC, it -> it.controllerId() != controller);
+              cluster.clientAt(List.of(voter)),
+              TOPIC,
+              it -> it.controllerId() >= 0 && it.controllerId() != controller);
           cluster.startAgain(controller);
           cluster.awaitTopic(
               cluster.clientAt(List.of(voter)),
               TOPIC,
-              it -> others.contains(it.controllerId()) && it.unfenced().size() == 3);
+              it -> it.controllerId() >= 0 && it.unfenced().size() == 3);
           cluster.awaitWhole(TOPIC);
           await(writer.write(300));
 
           ledger.assertKept(ConductedCluster.IDS);
           assertEquals(1_200, ledger.size());
-          assertEquals(Set.of(), votesOf(wiped));
-          assertNotEquals(Set.of(), votesOf(voter));
+          assertNotEquals(Set.of(), votesOf(wiped));
         });
   }
 

@@ -1,13 +1,13 @@
 package io.tidemark.cli;
 
-import io.tidemark.inspect.StorageInspection;
-import java.nio.file.Path;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.quorum.Epochs;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 
 /** Mends the part that a node's directory has in the controller quorum. */
 @Command(
@@ -15,13 +15,13 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     version = Version.TEXT,
     description = "Repairs a node's part in the controller quorum while the node is stopped.",
-    subcommands = QuorumCommand.Repair.class)
+    subcommands = {QuorumCommand.Repair.class, RecoverCommand.class})
 final class QuorumCommand implements Runnable {
   @CommandLine.Spec private CommandSpec spec;
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "repair is missing");
+    throw new ParameterException(spec.commandLine(), "repair or recover is missing");
   }
 
   @Command(
@@ -40,35 +40,26 @@ final class QuorumCommand implements Runnable {
         "Repair each node that gives this warning. They need not be stopped at the same time."
       })
   static final class Repair implements Callable<Integer> {
-    @CommandLine.Spec private CommandSpec spec;
-
-    @Parameters(
-        paramLabel = "DIR",
-        description = "The node's storage directory (tidemark.storage.directory).")
-    private Path directory;
+    @CommandLine.Mixin private StoppedNode node;
 
     @Override
     public Integer call() throws Exception {
-      check(StorageInspection.isStorage(directory), "not a storage directory of a node");
-      StorageInspection storage = StorageInspection.open(directory);
-      check(!storage.use().equals("in use"), "in use; stop its node first");
-      Object broker = storage.identity().get("brokerId");
-      String log = QuorumRepair.logOf(broker == null ? -1 : (Integer) broker);
-      check(storage.persistenceIds().contains(log), "its node was never part of a quorum");
-      QuorumRepair.Outcome outcome = QuorumRepair.run(directory, log);
-      System.out.println(
-          outcome.after() == outcome.before()
-              ? "%s: quorum epoch %d is sound; nothing was changed"
-                  .formatted(directory, outcome.before())
-              : "%s: replaced the damaged quorum epoch %d by %d; the node can be started"
-                  .formatted(directory, outcome.before(), outcome.after()));
-      return 0;
-    }
-
-    private void check(boolean holds, String message) {
-      if (!holds) {
-        throw new ParameterException(spec.commandLine(), directory + ": " + message);
+      try (StoredQuorumLog log = node.openQuorumLog()) {
+        LogState state = log.state();
+        int before = state.vote().epoch();
+        if (Epochs.isDamaged(state)) {
+          int after = Epochs.repaired(state);
+          log.write(new LogEvent.VoteRecorded(new LogEvent.QuorumVote(after, -1, -1, null)));
+          System.out.println(
+              "%s: replaced the damaged quorum epoch %d by %d; the node can be started"
+                  .formatted(node.directory(), before, after));
+        } else {
+          System.out.println(
+              "%s: quorum epoch %d is sound; nothing was changed"
+                  .formatted(node.directory(), before));
+        }
       }
+      return 0;
     }
   }
 }

@@ -39,7 +39,7 @@ final class StatusText {
               node.leaders(),
               node.inSync() + " of " + node.replicas(),
               free(node.disk()),
-              node.address()));
+              node.address() + modeOf(node)));
     }
     lines.add("");
     lines.add("Last events, as node %d saw them:".formatted(status.reportedBy()));
@@ -57,6 +57,14 @@ final class StatusText {
     return lines.stream()
         .map(it -> it.replaceAll("\\p{Cc}", "?"))
         .collect(Collectors.joining(System.lineSeparator()));
+  }
+
+  private static String modeOf(Status.Node node) {
+    return switch (node.mode()) {
+      case ACTIVE -> "";
+      case DRAINING -> " (draining)";
+      case NO_STORAGE -> " (no storage)";
+    };
   }
 
   private static String free(NodeReport.Disk disk) {

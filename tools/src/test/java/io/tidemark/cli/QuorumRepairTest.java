@@ -26,8 +26,8 @@ class QuorumRepairTest {
     StorageDirectory.open(directory, OptionalInt.of(1)).close();
     QuorumVote damaged = new QuorumVote(Integer.MAX_VALUE - 1, 2, -1, null);
     StoppedNodeLog log = new StoppedNodeLog(directory);
-    log.change(QuorumRepair.logOf(1), empty -> new LeaderEpochStarted(7, 0));
-    log.change(QuorumRepair.logOf(1), state -> new VoteRecorded(damaged));
+    log.change(StoredQuorumLog.idOf(1), empty -> new LeaderEpochStarted(7, 0));
+    log.change(StoredQuorumLog.idOf(1), state -> new VoteRecorded(damaged));
   }
 
   private int repair() {

@@ -10,6 +10,8 @@ import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.channel.Listener;
 import io.tidemark.channel.Port;
+import io.tidemark.metadata.RuntimeSettings;
+import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Quotas;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -20,6 +22,7 @@ import java.util.function.Function;
 /** A node's ports for clients: Tidemark's own, and that for Kafka's clients if it is on. */
 final class ClientPorts {
   private final Config config;
+  private final Quotas quotas;
   private final Connections connections;
   private final Listener own;
   private final Optional<ClientPort> kafka;
@@ -27,6 +30,7 @@ final class ClientPorts {
   /** Listens, but answers nothing yet. */
   ClientPorts(ActorSystem<?> system) {
     this.config = system.settings().config();
+    this.quotas = new Quotas(config);
     this.connections = Connections.get(system);
     this.own = connections.listen(Port.CLIENT);
     this.kafka =
@@ -34,6 +38,10 @@ final class ClientPorts {
             .flatMap(it -> it.get().open(config).stream())
             .findFirst();
     kafka.ifPresent(it -> system.classicSystem().registerOnTermination(it::close));
+  }
+
+  void limitBy(RuntimeSettings changed) {
+    quotas.change(changed.of(SettingsOwner.Kind.QUOTA));
   }
 
   int port() {
@@ -49,7 +57,6 @@ final class ClientPorts {
    * @param ready connections are accepted when it has completed
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
-    Quotas quotas = new Quotas(config);
     int maxFetchBytes = DataChannels.largestMessage(config);
     Function<Executor, ClientService> requests =
         thread ->

@@ -47,7 +47,7 @@ final class ClusterChoice {
   private static final Decision WAIT = new Decision.Wait();
 
   private final String self;
-  private final List<String> voters;
+  private List<String> voters;
   private final Map<String, Answer> answers = new HashMap<>();
   private String leader;
   private long probingSince;
@@ -56,6 +56,11 @@ final class ClusterChoice {
   ClusterChoice(String self, List<String> voters) {
     this.self = self;
     this.voters = List.copyOf(voters);
+  }
+
+  /** The voters that the quorum has recorded. Those of the settings may be gone for good. */
+  void votersChanged(List<String> recorded) {
+    voters = recorded;
   }
 
   /** The voters to ask whether they are in a cluster. */

@@ -57,7 +57,7 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
    * @param restartNode runs when this node and the quorum's leader are in different Akka clusters
    */
   record Node(
-      List<String> voters,
+      Supplier<List<String>> voters,
       Supplier<String> leader,
       BooleanSupplier registered,
       Runnable restartNode) {}
@@ -76,7 +76,7 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
     this.node = node;
     this.cluster = Cluster.get(context.getSystem());
     this.self = BrokerAllocation.hostPort(cluster.selfMember().address());
-    this.choice = new ClusterChoice(self, node.voters());
+    this.choice = new ClusterChoice(self, node.voters().get());
   }
 
   static Behavior<Command> create(Node node) {
@@ -111,6 +111,7 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
   private Behavior<Command> onTick(Tick tick) {
     JoinState joinState =
         new JoinState(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
+    choice.votersChanged(node.voters().get());
     Decision decision = choice.decide(joinState, now());
     if (decision instanceof Decision.Form) {
       getContext().getLog().debug("{} forms the Akka cluster", self);

@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal;
 
+import io.tidemark.controller.HealingSettings;
+import io.tidemark.log.Voter;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
@@ -12,6 +14,9 @@ import java.util.UUID;
 
 /** What a node knows of its cluster: the newest metadata and the active controller. Thread-safe. */
 final class KnownMetadata {
+  /** An active controller writes at least once in each interval. */
+  private static final long SILENCE_NANOS = 3 * HealingSettings.DEFAULT.seenInterval().toNanos();
+
   private final int brokerId;
   private final UUID incarnation;
   private final List<NodeObserver> observers = new ArrayList<>();
@@ -20,6 +25,9 @@ final class KnownMetadata {
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
   private volatile String controllerAddress;
+  private volatile List<Voter> voters = List.of();
+  private volatile boolean awaitsVote;
+  private volatile long changedAt;
 
   KnownMetadata(int brokerId, UUID incarnation) {
     this.brokerId = brokerId;
@@ -41,9 +49,47 @@ final class KnownMetadata {
 
   void imageChanged(MetadataImage newer) {
     synchronized (observers) {
+      changedAt = System.nanoTime();
       image = newer;
       observers.forEach(observer -> observer.metadataChanged(newer));
     }
+  }
+
+  void votersChanged(List<Voter> recorded, MetadataImage metadata, UUID ownDirectory) {
+    voters = recorded;
+    awaitsVote =
+        metadata.nodes().of(brokerId).takesVoteOf() == brokerId
+            || recorded.stream()
+                .anyMatch(it -> it.id() == brokerId && !it.directoryId().equals(ownDirectory));
+  }
+
+  /** A voter may have moved since it was recorded. */
+  private static String addressOf(Voter voter, MetadataImage metadata) {
+    Broker broker = metadata.brokers().get(voter.id());
+    return broker == null ? voter.address() : broker.address();
+  }
+
+  /** The addresses of the recorded voters; empty until this node has metadata. */
+  List<String> voters() {
+    return voters.stream().map(voter -> addressOf(voter, image)).toList();
+  }
+
+  long workingVoters() {
+    Map<Integer, Broker> brokers = image.brokers();
+    return voters.stream()
+        .filter(
+            voter -> {
+              Broker broker = brokers.get(voter.id());
+              return broker != null
+                  && !broker.fenced()
+                  && broker.directoryId().equals(voter.directoryId());
+            })
+        .count();
+  }
+
+  /** Whether this node is meant to vote, but cannot yet. */
+  boolean awaitsVote() {
+    return awaitsVote;
   }
 
   void processEnded(UUID ended) {
@@ -61,15 +107,18 @@ final class KnownMetadata {
 
   boolean isReady() {
     MetadataImage known = image;
+    // An observer keeps its last leader for ever, so only new records prove that there is one.
     return controllerAddress != null
+        && System.nanoTime() - changedAt < SILENCE_NANOS
         && isRegistered(known)
         && !known.brokers().get(brokerId).fenced();
   }
 
-  /** Whether that metadata has this run of the node. */
+  /** Whether that metadata has this run of the node. It may have registered more than once. */
   boolean isRegistered(MetadataImage metadata) {
     Broker self = metadata.brokers().get(brokerId);
-    return self != null && self.incarnation().equals(incarnation);
+    return self != null
+        && self.incarnation().getLeastSignificantBits() == incarnation.getLeastSignificantBits();
   }
 
   String topicOf(PartitionId partition) {

@@ -8,6 +8,7 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.Props;
+import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
 import io.tidemark.broker.AclAuthorizer;
@@ -20,6 +21,7 @@ import io.tidemark.channel.Proxies;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.QuorumMember;
@@ -55,6 +57,7 @@ public final class Node implements Extension {
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
   private final Storage storage;
+  private final DiskReports disk;
   private final UUID incarnation;
   private final String address;
   private final KnownMetadata view;
@@ -70,6 +73,9 @@ public final class Node implements Extension {
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
+
+  /** Only the broker's actor uses it. Null before the first metadata. */
+  private RuntimeSettings applied;
 
   /** Only for {@code Tidemark.get}, which ends the actor system when the start fails. */
   public static Node start(ActorSystem<?> system) {
@@ -91,15 +97,24 @@ public final class Node implements Extension {
 
   private Node(ActorSystem<?> system) {
     this.system = system;
-    this.settings = TidemarkSettings.check(system.settings().config());
+    TidemarkSettings.check(system.settings().config());
+    this.settings =
+        TidemarkSettings.from(
+            system.settings().config(), Cluster.get(system).selfMember().uniqueAddress().longUid());
     settings.warnings().forEach(LOG::warn);
     SecuritySettings security = SecuritySettings.from(system.settings().config());
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
     this.storage = Storage.get(system);
+    this.disk = new DiskReports(settings, storage);
     List<PartitionId> lost = LostReplicas.in(storage, settings.brokerId());
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
     this.address = BrokerAllocation.hostPort(unique.address());
+    if (!settings.hasStorage() && settings.voters().contains(address)) {
+      throw new IllegalArgumentException(
+          "tidemark.broker.storage is off, but tidemark.controller.voters lists this node, %s; a voter needs storage"
+              .formatted(address));
+    }
     this.view = new KnownMetadata(settings.brokerId(), incarnation);
     this.gate = new RequestGate(new AclAuthorizer(security, view::image), view::topicOf);
     this.replicas = new NodeReplicas(system, settings, storage, view, gate);
@@ -195,6 +210,29 @@ public final class Node implements Extension {
     return view.isReady();
   }
 
+  /** Whether this node is meant to vote, but cannot yet, because its directory is new. */
+  public boolean awaitsVote() {
+    return view.awaitsVote();
+  }
+
+  /** How many voters run with the directory that has their vote. */
+  public long workingVoters() {
+    return view.workingVoters();
+  }
+
+  /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
+  public boolean runsAllReplicas() {
+    MemberStatus status = Cluster.get(system).selfMember().status();
+    return (status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp()))
+        && replicas.haveStarted(view.image());
+  }
+
+  /** The addresses of the voters that the quorum has recorded; at first, those of the settings. */
+  public List<String> voterAddresses() {
+    List<String> recorded = view.voters();
+    return recorded.isEmpty() ? settings.voters() : recorded;
+  }
+
   /** Completes when the node is ready for the first time; fails if its system ends before. */
   public CompletionStage<Done> whenReady() {
     return ready.copy();
@@ -253,7 +291,7 @@ public final class Node implements Extension {
     system.systemActorOf(
         ClusterJoin.create(
             new ClusterJoin.Node(
-                settings.voters(),
+                this::voterAddresses,
                 view::controllerAddress,
                 () -> view.isRegistered(view.image()),
                 restartNode)),
@@ -289,7 +327,8 @@ public final class Node implements Extension {
             storage.replicasAreComplete(),
             lost,
             clientPorts.kafkaAddress(),
-            clientPorts.port());
+            clientPorts.port(),
+            !settings.hasStorage());
     return new BrokerNode.Setup(
         registration,
         replicas::tell,
@@ -309,11 +348,20 @@ public final class Node implements Extension {
   }
 
   private void imageChanged(MetadataImage newer) {
+    if (!newer.settings().equals(applied)) {
+      applied = newer.settings();
+      replicas.limitBy(applied);
+      clientPorts.limitBy(applied);
+    }
     view.imageChanged(newer);
     if (!registered.isDone() && view.isRegistered(newer)) {
       acceptStart(newer.clusterId());
     }
     liveness.watch(view.peersIn(newer));
+    // Null while the constructor runs.
+    if (broker != null && view.isRegistered(newer)) {
+      disk.compareWith(newer, broker);
+    }
     reportReady();
   }
 
@@ -346,7 +394,7 @@ public final class Node implements Extension {
   private boolean isLastOfVoters() {
     return LastVoter.isLast(
         address,
-        settings.voters(),
+        voterAddresses(),
         view.controllerAddress(),
         view.image().brokers().values(),
         liveness.dead());

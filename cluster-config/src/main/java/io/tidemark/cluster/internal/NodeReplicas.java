@@ -5,6 +5,8 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.replica.actor.LocalReplicas;
@@ -12,6 +14,7 @@ import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
+import io.tidemark.replication.Throttle;
 import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
@@ -19,6 +22,8 @@ import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /** Starts and finds the replicas of a node: those of partitions, and its member of the quorum. */
 final class NodeReplicas {
@@ -31,6 +36,7 @@ final class NodeReplicas {
   private final KnownMetadata view;
   private final RequestGate gate;
   private final TailCache.Budget cache;
+  private final Throttle throttle;
   private final LocalReplicas running = new LocalReplicas();
 
   /** Null before the start and after the hand-over. */
@@ -48,10 +54,31 @@ final class NodeReplicas {
     this.view = view;
     this.gate = gate;
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
+    this.throttle =
+        SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors());
   }
 
   LocalReplicas running() {
     return running;
+  }
+
+  /** A rate that an operator sets at run time replaces those of the node's settings. */
+  void limitBy(RuntimeSettings changed) {
+    Optional<Long> receiving = changed.rate(settings.brokerId(), RuntimeSettings.FOLLOWER_RATE);
+    throttle
+        .toFollowers()
+        .setRate(
+            changed
+                .rate(settings.brokerId(), RuntimeSettings.LEADER_RATE)
+                .orElse(settings.throttledRate()));
+    throttle.fromLeaders().setRate(receiving.orElse(settings.throttledRate()));
+    throttle.moves().setRate(receiving.orElse(settings.moveRate()));
+  }
+
+  /** Whether each replica of this node runs, and has recovered its log. */
+  boolean haveStarted(MetadataImage image) {
+    return image.partitionsOn(settings.brokerId()).stream()
+        .allMatch(it -> running.status(it, null, false).endOffset() >= 0);
   }
 
   /** The partitions that have a log on this node's disk. */
@@ -88,7 +115,7 @@ final class NodeReplicas {
         new PartitionReplica.Node(
             settings.brokerId(),
             settings.replication(),
-            SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors()),
+            throttle,
             place(settings.journal()),
             new PeerLookup(new BrokerActors(system), view::image),
             running,
@@ -98,19 +125,17 @@ final class NodeReplicas {
     shards =
         ReplicaShards.start(
             system, view::image, partition -> PartitionReplica.create(replicas, partition));
+    UUID directoryId = storage.directory().directoryId();
     return ControllerReplica.create(
         new ControllerReplica.Setup(
             new QuorumMember(
-                settings.brokerId(),
-                storage.directory().directoryId(),
-                address,
-                settings.voters(),
-                settings.bootstrap()),
+                settings.brokerId(), directoryId, address, settings.voters(), settings.bootstrap()),
             settings.quorum(),
             settings.controller(),
             place(QUORUM_JOURNAL),
-            () -> storage.directory().identity().clusterId().orElse(null),
-            broker));
+            new NodeDirectory(system, storage.directory()),
+            broker,
+            (voters, image) -> view.votersChanged(voters, image, directoryId)));
   }
 
   private LogAccess.Place place(String journal) {

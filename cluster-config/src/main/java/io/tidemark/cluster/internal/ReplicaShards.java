@@ -90,7 +90,7 @@ public final class ReplicaShards {
   }
 
   /** The partitions among these persistence ids that have a replica of this broker. */
-  static List<PartitionId> storedOn(int broker, List<String> persistenceIds) {
+  public static List<PartitionId> storedOn(int broker, List<String> persistenceIds) {
     Pattern name =
         Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-9]{1,9}@" + broker);
     return persistenceIds.stream()

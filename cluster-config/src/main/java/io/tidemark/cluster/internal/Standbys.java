@@ -97,7 +97,7 @@ public final class Standbys implements NodeObserver {
     if (hosted.putIfAbsent(topic, new Hosted(dispatcher, state)) != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
-    int replicas = Math.min(REPLICAS, Math.max(node.voters(), image.brokers().size()));
+    int replicas = Math.min(REPLICAS, Math.max(node.voters(), image.activeBrokers().size()));
     create(NewTopic.of(topic, partitions, replicas).withConfigs(configs), false);
     metadataChanged(image);
   }

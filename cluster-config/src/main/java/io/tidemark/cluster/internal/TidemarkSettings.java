@@ -1,11 +1,13 @@
 package io.tidemark.cluster.internal;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.StorageException;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.HealingSettings;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.TopicConfig;
@@ -25,16 +27,21 @@ import java.util.Map;
 /**
  * A node's settings, checked.
  *
- * @param voters {@code host:port} of the voters' actor systems
+ * @param brokerId −1 for a node without storage that has none
+ * @param voters {@code host:port} of the first voters' actor systems; the quorum records the
+ *     current ones
  * @param bootstrap how the voters form the quorum at the first start
  * @param journal the path of the journal plugin that partitions write to
  * @param throttledRate bytes a second for replicas out of sync, each way; 0 for no limit
+ * @param moveRate bytes a second for replicas that move to this node; 0 for no limit
+ * @param maxDiskUsage in percent; above it, no replica moves to this node
  * @param tailCacheBytes what all tail caches may hold
  * @param maxMessageBytes the largest message that the transport takes
  * @param compressesHeaders whether Artery compresses actor references or manifests
  */
 public record TidemarkSettings(
     int brokerId,
+    boolean hasStorage,
     String rack,
     List<String> voters,
     Bootstrap bootstrap,
@@ -44,6 +51,8 @@ public record TidemarkSettings(
     GroupSettings groups,
     String journal,
     long throttledRate,
+    long moveRate,
+    int maxDiskUsage,
     long tailCacheBytes,
     int maxMessageBytes,
     boolean compressesHeaders) {
@@ -53,6 +62,7 @@ public record TidemarkSettings(
   private static final String COMPRESSION = "akka.remote.artery.advanced.compression";
   private static final int PREFERRED_FRAME_BYTES = (1 << 20) + (64 << 10);
   private static final int LAG_TIME_WARNING_MS = 5_000;
+  private static final int FIRST_RANDOM_ID = 1_000_000_000;
 
   /**
    * Checks the settings of a node, its storage and its clients.
@@ -80,7 +90,11 @@ public record TidemarkSettings(
    */
   public static TidemarkSettings from(Config config) {
     SettingsReader read = new SettingsReader(config);
-    int brokerId = read.number("tidemark.broker.id", 0, Integer.MAX_VALUE);
+    boolean hasStorage = read.isOn("tidemark.broker.storage");
+    int brokerId =
+        hasStorage || config.hasPath("tidemark.broker.id")
+            ? read.number("tidemark.broker.id", 0, Integer.MAX_VALUE)
+            : -1;
     List<String> voters = new ArrayList<>();
     String allowed = "a list of host:port, one for each voter";
     for (String voter : read.texts("tidemark.controller.voters", allowed)) {
@@ -96,6 +110,7 @@ public record TidemarkSettings(
                 read.bytes(FRAME, 32 << 10, 1 << 30), read.bytes(LARGE_FRAME, 32 << 10, 1 << 30));
     return new TidemarkSettings(
         brokerId,
+        hasStorage,
         read.text("tidemark.broker.rack"),
         List.copyOf(voters),
         Bootstrap.valueOf(
@@ -114,7 +129,8 @@ public record TidemarkSettings(
                     "tidemark.controller.leader-balance-interval",
                     Duration.ofSeconds(1),
                     Duration.ofHours(1))),
-            topicDefaults(read, frame)),
+            topicDefaults(read, frame),
+            healing(read)),
         replication(read, frame),
         GroupSettings.DEFAULT.withOffsetsRetention(
             read.millis(
@@ -124,10 +140,37 @@ public record TidemarkSettings(
         "tidemark.log-journal."
             + read.oneOf("tidemark.replication.flush", List.of("each-commit", "os")),
         read.bytes("tidemark.replication.throttled-rate", 0, 1L << 40),
+        read.bytes("tidemark.healing.move-rate", 0, 1L << 40),
+        read.number("tidemark.healing.max-disk-usage", 1, 100),
         read.bytes("tidemark.replication.tail-cache", 1 << 20, 64L << 30),
         frame,
         !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"));
+  }
+
+  /**
+   * Reads the settings of a system's node. A node without an id gets one for this run.
+   *
+   * @throws IllegalArgumentException when one is wrong; names path, value and what is allowed
+   */
+  public static TidemarkSettings from(Config config, long systemUid) {
+    String id = "tidemark.broker.id";
+    TidemarkSettings given = from(config);
+    return given.brokerId() >= 0
+        ? given
+        : from(
+            config.withValue(
+                id,
+                ConfigValueFactory.fromAnyRef(
+                    FIRST_RANDOM_ID + Math.floorMod(systemUid, FIRST_RANDOM_ID))));
+  }
+
+  private static HealingSettings healing(SettingsReader read) {
+    Duration never = Duration.ofDays(36_500);
+    return new HealingSettings(
+        Duration.ofMillis(read.millis("tidemark.healing.heal-after", Duration.ofSeconds(1), never)),
+        Duration.ofMillis(read.millis("tidemark.healing.balance-after", Duration.ZERO, never)),
+        HealingSettings.DEFAULT.seenInterval());
   }
 
   private static Map<String, String> topicDefaults(SettingsReader read, int frame) {

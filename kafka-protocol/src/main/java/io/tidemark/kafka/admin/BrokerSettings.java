@@ -3,7 +3,9 @@ package io.tidemark.kafka.admin;
 import io.tidemark.kafka.common.KafkaSettings;
 import io.tidemark.kafka.common.NewTopics;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.protocol.TransactionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +62,29 @@ final class BrokerSettings {
                         name, value.toString(), typeOf(value), ConfigSource.STATIC_BROKER_CONFIG)
                     .setReadOnly(true)));
     return all;
+  }
+
+  /**
+   * The settings that were changed at run time.
+   *
+   * @param broker its id; empty for the defaults of all brokers
+   */
+  static List<DescribeConfigsResourceResult> describeChanged(String broker, RuntimeSettings all) {
+    Map<String, DescribeConfigsResourceResult> entries = new TreeMap<>();
+    for (String owner : List.of("", broker)) {
+      ConfigSource source =
+          owner.isEmpty()
+              ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG
+              : ConfigSource.DYNAMIC_BROKER_CONFIG;
+      all.of(new SettingsOwner(SettingsOwner.Kind.BROKER, owner))
+          .forEach(
+              (name, value) -> {
+                ConfigDef.Type type =
+                    name.endsWith(".rate") ? ConfigDef.Type.LONG : ConfigDef.Type.BOOLEAN;
+                entries.put(name, TopicSettings.entry(name, value, type, source));
+              });
+    }
+    return List.copyOf(entries.values());
   }
 
   private static ConfigDef.Type typeOf(Object value) {

@@ -8,7 +8,9 @@ import io.tidemark.kafka.common.Steps;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
+import io.tidemark.protocol.ControllerRequest.AlterSettings;
 import io.tidemark.protocol.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Caller;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,11 +41,12 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
-/** Describes and changes settings. Those of brokers are read-only. */
+/** Describes and changes settings. Of a broker's, only the throttles can change. */
 public final class ConfigRequests {
   private static final byte TOPIC = ConfigResource.Type.TOPIC.id();
-  private static final String ONLY_TOPICS =
-      "only the settings of topics can be changed at run time; change others in the nodes' configuration";
+  private static final byte BROKER = ConfigResource.Type.BROKER.id();
+  private static final String NOT_CHANGEABLE =
+      "only the settings of topics and brokers can be changed at run time";
 
   private final int brokerId;
   private final BrokerApi broker;
@@ -96,8 +99,11 @@ public final class ConfigRequests {
           ? result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
           : result.setConfigs(TopicSettings.describe(topic));
     }
-    if (asked.resourceType() == ConfigResource.Type.BROKER.id() && !name.isEmpty()) {
-      result.setConfigs(BrokerSettings.describe(brokerId, settings, broker.image()));
+    if (asked.resourceType() == BROKER) {
+      if (!name.isEmpty()) {
+        result.configs().addAll(BrokerSettings.describe(brokerId, settings, broker.image()));
+      }
+      result.configs().addAll(BrokerSettings.describeChanged(name, broker.image().settings()));
     }
     return result;
   }
@@ -127,6 +133,19 @@ public final class ConfigRequests {
       AlterConfigsResource asked, boolean validateOnly, Caller caller) {
     Map<String, String> set = new HashMap<>();
     List<String> reset = new ArrayList<>();
+    if (asked.resourceType() == BROKER) {
+      for (AlterableConfig change : asked.configs()) {
+        reset.add(change.name());
+        if (change.configOperation() == OpType.SET.id() && change.value() != null) {
+          set.put(change.name(), change.value());
+        } else if (change.configOperation() != OpType.DELETE.id()) {
+          return ControllerCalls.refused(
+              Errors.INVALID_REQUEST, "a broker's setting can only be set to a value, or deleted");
+        }
+      }
+      return controller.alter(
+          caller, new AlterSettings(ownerOf(asked.resourceName()), set, reset, validateOnly));
+    }
     try {
       for (AlterableConfig change : asked.configs()) {
         reset.add(TopicSettings.nameOf(change.name()));
@@ -184,6 +203,14 @@ public final class ConfigRequests {
   private CompletableFuture<ApiError> replace(
       AlterConfigsRequestData.AlterConfigsResource asked, boolean validateOnly, Caller caller) {
     Map<String, String> set = new HashMap<>();
+    if (asked.resourceType() == BROKER) {
+      SettingsOwner owner = ownerOf(asked.resourceName());
+      asked.configs().stream()
+          .filter(it -> it.value() != null)
+          .forEach(it -> set.put(it.name(), it.value()));
+      List<String> all = List.copyOf(broker.image().settings().of(owner).keySet());
+      return controller.alter(caller, new AlterSettings(owner, set, all, validateOnly));
+    }
     try {
       asked.configs().forEach(it -> TopicSettings.put(it.name(), it.value(), set));
     } catch (ConfigException e) {
@@ -198,21 +225,18 @@ public final class ConfigRequests {
 
   private CompletableFuture<ApiError> ask(byte type, AlterTopicConfigs change, Caller caller) {
     if (type != TOPIC) {
-      // kafka-reassign-partitions removes the brokers' throttles, also when it has set none.
       return change.set().isEmpty()
           ? CompletableFuture.completedFuture(ApiError.NONE)
-          : ControllerCalls.refused(Errors.INVALID_REQUEST, ONLY_TOPICS);
+          : ControllerCalls.refused(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
     }
     return controller.ask(
         caller,
         change,
-        image -> {
-          Map<String, String> own = ownOf(change.topic(), image);
-          return own.entrySet().containsAll(change.set().entrySet())
-              && change.reset().stream()
-                  .filter(own::containsKey)
-                  .allMatch(change.set()::containsKey);
-        });
+        image -> ControllerCalls.shows(ownOf(change.topic(), image), change.set(), change.reset()));
+  }
+
+  private static SettingsOwner ownerOf(String broker) {
+    return new SettingsOwner(SettingsOwner.Kind.BROKER, broker);
   }
 
   private static Map<String, String> ownOf(String name, MetadataImage image) {

@@ -7,6 +7,7 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.security.Caller;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -46,6 +47,21 @@ public final class ControllerCalls {
           }
         });
     return result;
+  }
+
+  /** Changes settings of brokers or users, and waits a moment until this broker has them. */
+  public CompletableFuture<ApiError> alter(Caller caller, ControllerRequest.AlterSettings change) {
+    return ask(
+        caller,
+        change,
+        image -> shows(image.settings().of(change.owner()), change.set(), change.reset()));
+  }
+
+  /** Returns whether these settings are the result of a change. */
+  public static boolean shows(
+      Map<String, String> settings, Map<String, String> set, List<String> reset) {
+    return settings.entrySet().containsAll(set.entrySet())
+        && reset.stream().filter(settings::containsKey).allMatch(set::containsKey);
   }
 
   private void await(

@@ -14,6 +14,6 @@ public record NewTopics(
 
   /** The replication factor, but at most the number of brokers. */
   public int replicas(MetadataImage image) {
-    return Math.min(replicationFactor, Math.max(1, image.brokers().size()));
+    return Math.min(replicationFactor, Math.max(1, image.activeBrokers().size()));
   }
 }

@@ -1,13 +1,14 @@
 package io.tidemark.kafka.common;
 
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.security.ConnectionLimits;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
@@ -16,12 +17,8 @@ import org.apache.kafka.common.network.ChannelBuilders;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.common.security.authenticator.CredentialCache;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
-import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
-import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
-import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.utils.Time;
 
@@ -70,16 +67,18 @@ public record Security(
 
   /**
    * @param versions what clients may ask for before they have authenticated
+   * @param metadata has the users that were added at run time
    * @throws org.apache.kafka.common.KafkaException when a file cannot be read
    */
-  public ChannelBuilder channels(Function<Short, ApiVersionsResponse> versions) {
+  public ChannelBuilder channels(
+      Function<Short, ApiVersionsResponse> versions, Supplier<MetadataImage> metadata) {
     ListenerName listener = ListenerName.forSecurityProtocol(protocol());
     return ChannelBuilders.serverChannelBuilder(
         listener,
         false,
         protocol(),
         new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, config(listener), false),
-        credentials(),
+        new ScramUsers(users, metadata),
         null,
         Time.SYSTEM,
         new SilentLogs(),
@@ -148,25 +147,6 @@ public record Security(
                 .append(password.replace("\\", "\\\\").replace("\"", "\\\""))
                 .append('"'));
     return login.append(';').toString();
-  }
-
-  private CredentialCache credentials() {
-    CredentialCache credentials = new CredentialCache();
-    ScramCredentialUtils.createCache(credentials, ScramMechanism.mechanismNames());
-    for (ScramMechanism mechanism : ScramMechanism.values()) {
-      CredentialCache.Cache<ScramCredential> cache =
-          credentials.cache(mechanism.mechanismName(), ScramCredential.class);
-      users.forEach((name, password) -> cache.put(name, credential(mechanism, password)));
-    }
-    return credentials;
-  }
-
-  private static ScramCredential credential(ScramMechanism mechanism, String password) {
-    try {
-      return new ScramFormatter(mechanism).generateCredential(password, mechanism.minIterations());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has it", e);
-    }
   }
 
   /** Without passwords. */

@@ -146,6 +146,12 @@ public final class DashboardRoutes {
       case "PUT voters" -> Repairs.control(apiRequest, ControllerRequest.AddVoter::new);
       case "DELETE voters" -> Repairs.control(apiRequest, ControllerRequest.RemoveVoter::new);
       case "DELETE nodes" -> Repairs.control(apiRequest, ControllerRequest.UnregisterBroker::new);
+      case "PUT drain" -> Repairs.control(apiRequest, ControllerRequest.DrainBroker::new);
+      case "DELETE drain" -> Repairs.control(apiRequest, ControllerRequest.ActivateBroker::new);
+      case "PUT pause" ->
+          Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));
+      case "DELETE pause" ->
+          Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(false));
       case "DELETE records" -> Repairs.deleteRecords(apiRequest);
       default -> throw unknown(call);
     };

@@ -17,7 +17,11 @@ final class Repairs {
   /** Sends a request about the node that the parameter {@code node} names. */
   static CompletionStage<Map<String, Boolean>> control(
       ApiRequest apiRequest, IntFunction<ControllerRequest> about) {
-    ControllerRequest request = about.apply((int) apiRequest.number("node", Integer.MAX_VALUE));
+    return send(apiRequest, about.apply((int) apiRequest.number("node", Integer.MAX_VALUE)));
+  }
+
+  static CompletionStage<Map<String, Boolean>> send(
+      ApiRequest apiRequest, ControllerRequest request) {
     apiRequest.require(request.access());
     CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
     apiRequest.node().broker().control(apiRequest.caller(), request, answer::complete);

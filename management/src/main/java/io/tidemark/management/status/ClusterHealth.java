@@ -4,12 +4,14 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.NodeState;
+import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
  * Counts of brokers and partitions in the metadata.
  *
- * @param fenced brokers that are down
+ * @param fenced brokers that are down; drained ones count neither here nor in {@code brokers}
  * @param offline partitions without a leader
  * @param underReplicated partitions with a replica that is not in sync
  * @param underMinIsr partitions that reject writes with {@code acks = all}; offline ones count, too
@@ -43,24 +45,48 @@ public record ClusterHealth(
       underReplicated += state.isr().size() < state.replicationFactor() ? 1 : 0;
       underMinIsr += state.isr().size() < topic.config().minIsr(state.replicationFactor()) ? 1 : 0;
     }
+    List<Broker> needed =
+        image.brokers().values().stream()
+            .filter(it -> !it.fenced() || !isSpare(it.id(), image))
+            .toList();
     return new ClusterHealth(
-        image.brokers().size(),
-        image.brokers().values().stream().filter(Broker::fenced).count(),
+        needed.size(),
+        needed.stream().filter(Broker::fenced).count(),
         partitions,
         offline,
         underReplicated,
         underMinIsr);
   }
 
+  /** Whether a broker is drained or has no storage, so that no partition misses it. */
+  static boolean isSpare(int broker, MetadataImage image) {
+    return image.nodes().of(broker).mode() != NodeState.Mode.ACTIVE
+        && replicasOn(broker, image) == 0;
+  }
+
+  public static long moving(MetadataImage image) {
+    return image.partitions().values().stream()
+        .filter(it -> !it.adding().isEmpty() || !it.removing().isEmpty())
+        .count();
+  }
+
   public static long ledBy(int broker, MetadataImage image) {
     return image.partitions().values().stream().filter(it -> it.leader() == broker).count();
   }
 
-  /** Whether all replicas of a broker are in sync. */
+  /**
+   * Whether all replicas of a broker are in sync, except those that move there or have no leader.
+   */
   public static boolean isInSync(int broker, MetadataImage image) {
     var assigned = image.assignments().get(broker);
     return assigned == null
-        || assigned.stream().allMatch(it -> image.partition(it).isr().contains(broker));
+        || assigned.stream()
+            .map(image::partition)
+            .allMatch(
+                it ->
+                    it.isr().contains(broker)
+                        || it.adding().contains(broker)
+                        || it.leader() == PartitionState.NO_LEADER);
   }
 
   public static long replicasOn(int broker, MetadataImage image) {

@@ -54,9 +54,14 @@ public record ClusterView(
 
   List<Integer> nodesThatAre(State state) {
     return image.brokers().values().stream()
-        .filter(it -> stateOf(it) == state)
+        .filter(it -> stateOf(it) == state && !mayStop(it.id()))
         .map(Broker::id)
         .toList();
+  }
+
+  /** Whether the node has no replicas and no vote, and gets none. */
+  boolean mayStop(int id) {
+    return ClusterHealth.isSpare(id, image) && voters.stream().noneMatch(it -> it.id() == id);
   }
 
   boolean isVoter(int id) {

@@ -21,6 +21,7 @@ final class Diagnosis {
     List<Problem> found = new ArrayList<>();
     view.image().brokers().values().forEach(it -> found.addAll(NodeDiagnosis.of(view, it)));
     checkQuorum(view, found);
+    found.addAll(MoveDiagnosis.of(view));
     if (counts.offline() > 0) {
       found.add(
           Kind.PARTITIONS_OFFLINE.of(
@@ -61,10 +62,22 @@ final class Diagnosis {
       } else if (!broker.directoryId().equals(voter.directoryId())) {
         found.add(
             Kind.VOTER_LOST.of(
-                "The controller quorum has lost voter %d of its %d voters. That node has a new directory, so it cannot vote.",
+                "The controller quorum has lost voter %d of its %d voters. That node has a new directory, so it cannot vote yet.",
                 voter.id(), view.voters().size()));
       }
     }
+    view.image()
+        .nodes()
+        .states()
+        .forEach(
+            (id, node) -> {
+              if (node.takesVoteOf() == id
+                  && view.voters().stream().noneMatch(it -> it.id() == id)) {
+                found.add(
+                    Kind.VOTER_LOST.of(
+                        "Node %d is meant to be a voter, but does not vote yet.", id));
+              }
+            });
   }
 
   private static Problem problemOf(GroupLag group) {

@@ -32,10 +32,10 @@ final class NodeDiagnosis {
 
   static List<Problem> of(ClusterView view, Broker broker) {
     NodeDiagnosis node = new NodeDiagnosis(view, broker);
-    if (node.report == null) {
-      node.checkAbsence();
-    } else {
+    if (node.report != null) {
       node.checkReport();
+    } else if (!view.mayStop(broker.id())) {
+      node.checkAbsence();
     }
     return node.found;
   }
@@ -101,6 +101,13 @@ final class NodeDiagnosis {
       found.add(
           Kind.DISK_FAILED.of(
               "Node %d cannot use the log of %s: %s.", id, names(failed), failed.get(0).failure()));
+    }
+    List<ReplicaStatus> ahead = replicas.stream().filter(ReplicaStatus::aheadOfLeader).toList();
+    if (!ahead.isEmpty()) {
+      found.add(
+          Kind.LEADER_LACKS_RECORDS.of(
+              "Node %d has committed records of %s that the leader lacks. It keeps them, and does not follow.",
+              id, names(ahead)));
     }
     if (!damaged.isEmpty()) {
       found.add(Kind.LOG_DAMAGED.of("The log of %s on node %d is damaged.", names(damaged), id));

@@ -12,6 +12,9 @@ import java.util.Locale;
 public record Problem(Kind kind, Severity severity, String text, String advice) {
   /** Causes come before their effects. {@code docs/operating.md} explains each kind. */
   public enum Kind {
+    LEADER_LACKS_RECORDS(
+        Severity.CRITICAL,
+        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/operating.md."),
     DISK_FAILED(
         Severity.CRITICAL,
         "Check the disk and its mount, and restart the node. If the data is lost, start the node with the same id and an empty directory."),
@@ -20,7 +23,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "Delete records, or enlarge the disk. The node then continues by itself."),
     NODE_DOWN(
         Severity.WARNING,
-        "Start the node again. If it is gone for good, reassign its replicas and unregister it."),
+        "Start the node again. If it is gone for good, drain it, or wait: other nodes replace it after tidemark.healing.heal-after."),
     NODE_UNREACHABLE(
         Severity.WARNING,
         "Ask that node for its status, too. If it answers, check the network and firewalls between the nodes. If not, check its machine."),
@@ -29,10 +32,10 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "This is usual for some seconds after a start. If it lasts, read the node's log."),
     VOTER_LOST(
         Severity.WARNING,
-        "Remove the voter and add it again: curl -X DELETE 'HOST:PORT/tidemark/api/voters?node=ID', then the same with -X PUT."
-            + " In code: removeVoter and addVoter."),
+        "Wait: the controller makes it a voter again when it has caught up. Stop no other voter until then."),
     NO_CONTROLLER(
-        Severity.CRITICAL, "Start the missing voters, and check that they reach each other."),
+        Severity.CRITICAL,
+        "Start the missing voters, and check that they reach each other. If most are lost for good, see 'tidemark quorum recover'."),
     LOG_DAMAGED(
         Severity.WARNING,
         "The node fetches the lost records from the other replicas. If none has a copy, they are lost. Check the disk."),
@@ -56,7 +59,12 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     GROUP_STALLED(
         Severity.WARNING,
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),
-    GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed.");
+    GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed."),
+    DRAINING(Severity.INFO, "Stop the node when it is drained."),
+    MOVING(
+        Severity.INFO,
+        "Nothing. If the moves take too long or disturb clients, change their rate, or pause them."),
+    MOVES_WAITING(Severity.INFO, "They start by themselves when that has changed.");
 
     private final Severity severity;
     private final String advice;

@@ -2,6 +2,7 @@ package io.tidemark.management.status;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.TopicName;
 import java.util.List;
 
@@ -31,6 +32,7 @@ public record Status(
       int id,
       String address,
       ClusterView.State state,
+      NodeState.Mode mode,
       boolean controller,
       boolean voter,
       long leaders,
@@ -72,6 +74,7 @@ public record Status(
         id,
         broker.address(),
         view.stateOf(broker),
+        view.image().nodes().of(id).mode(),
         view.controller() == id,
         view.isVoter(id),
         states.stream().filter(it -> it.leader() == id).count(),

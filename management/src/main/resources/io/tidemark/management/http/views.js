@@ -29,6 +29,7 @@ function nodeCard(node) {
     el('div.spread',
       el('h2', `Node ${node.id} `, el('small', node.address)),
       node.controller ? pill('INFO', 'controller') : node.voter && pill('PLAIN', 'voter'),
+      node.mode !== 'ACTIVE' && pill('PLAIN', node.mode.replace('_', ' ')),
       pill(node.state, node.state)),
     replicaStrip(node),
     el('div.spread',

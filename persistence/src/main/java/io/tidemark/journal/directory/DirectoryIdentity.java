@@ -22,9 +22,15 @@ import java.util.zip.CRC32C;
  * @param directoryId random ID, created with the directory
  * @param brokerId the directory's broker; empty until a broker opens it
  * @param clusterId the data's cluster; empty until the broker joins one
+ * @param generation of the controller quorum; 0 until its first forced recovery
  */
 public record DirectoryIdentity(
-    int formatVersion, UUID directoryId, OptionalInt brokerId, Optional<UUID> clusterId) {
+    int formatVersion,
+    UUID directoryId,
+    OptionalInt brokerId,
+    Optional<UUID> clusterId,
+    long generation) {
+
   public static final String META = "meta.properties";
 
   /** The format version that this release writes, and the newest one that it can read. */
@@ -34,6 +40,7 @@ public record DirectoryIdentity(
   private static final String DIRECTORY = "directory.id";
   private static final String BROKER = "broker.id";
   private static final String CLUSTER = "cluster.id";
+  private static final String GENERATION = "generation";
   private static final String CHECKSUM = "checksum";
 
   /**
@@ -45,7 +52,7 @@ public record DirectoryIdentity(
     if (!DurableFiles.exists(directory.resolve(META))) {
       UUID random = UUID.randomUUID();
       DirectoryIdentity made =
-          new DirectoryIdentity(FORMAT_VERSION, random, brokerId, Optional.empty());
+          new DirectoryIdentity(FORMAT_VERSION, random, brokerId, Optional.empty(), 0);
       made.write(directory);
       return made;
     }
@@ -60,7 +67,8 @@ public record DirectoryIdentity(
               .formatted(directory, found.brokerId.getAsInt(), brokerId.getAsInt()));
     }
     DirectoryIdentity owned =
-        new DirectoryIdentity(found.formatVersion, found.directoryId, brokerId, found.clusterId);
+        new DirectoryIdentity(
+            found.formatVersion, found.directoryId, brokerId, found.clusterId, found.generation);
     owned.write(directory);
     return owned;
   }
@@ -82,9 +90,18 @@ public record DirectoryIdentity(
       return this;
     }
     DirectoryIdentity joined =
-        new DirectoryIdentity(formatVersion, directoryId, brokerId, Optional.of(cluster));
+        new DirectoryIdentity(
+            formatVersion, directoryId, brokerId, Optional.of(cluster), generation);
     joined.write(directory);
     return joined;
+  }
+
+  /** Writes the identity with this ID and generation. */
+  DirectoryIdentity with(Path directory, UUID id, long newGeneration) throws IOException {
+    DirectoryIdentity next =
+        new DirectoryIdentity(formatVersion, id, brokerId, clusterId, newGeneration);
+    next.write(directory);
+    return next;
   }
 
   /**
@@ -121,7 +138,12 @@ public record DirectoryIdentity(
         meta.getProperty(CLUSTER) == null
             ? Optional.empty()
             : Optional.of(uuid(file, meta, CLUSTER));
-    return new DirectoryIdentity(version, uuid(file, meta, DIRECTORY), broker, cluster);
+    String generation = meta.getProperty(GENERATION, "0").trim();
+    if (!generation.matches("[0-9]{1,18}")) {
+      throw unreadable(file, GENERATION);
+    }
+    return new DirectoryIdentity(
+        version, uuid(file, meta, DIRECTORY), broker, cluster, Long.parseLong(generation));
   }
 
   private void write(Path directory) throws IOException {
@@ -130,6 +152,9 @@ public record DirectoryIdentity(
     clusterId.ifPresent(id -> text.append(CLUSTER).append('=').append(id).append('\n'));
     text.append(DIRECTORY).append('=').append(directoryId).append('\n');
     text.append(FORMAT).append('=').append(formatVersion).append('\n');
+    if (generation > 0) {
+      text.append(GENERATION).append('=').append(generation).append('\n');
+    }
     String checksum = checksum(text.toString());
     text.append(CHECKSUM).append('=').append(checksum).append('\n');
     DurableFiles.replace(

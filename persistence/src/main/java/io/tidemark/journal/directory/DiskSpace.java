@@ -48,6 +48,7 @@ public final class DiskSpace {
   private boolean making;
   private boolean warned;
   private volatile long freeBytes;
+  private volatile int usedPercent;
   private volatile String refusal;
 
   /**
@@ -77,6 +78,8 @@ public final class DiskSpace {
   /** Call this several times a second, because a disk can fill up quickly. */
   public final void look() throws IOException {
     long free = store.getUsableSpace();
+    long used = store.getTotalSpace() - store.getUnallocatedSpace();
+    usedPercent = (int) (100.0 * used / Math.max(1, used + free));
     long held = held();
     if (held > 0 && free < reserved / 4) {
       LOG.warn("Disk of {} is full; using the reserve for snapshots and deletions", directory);
@@ -160,5 +163,10 @@ public final class DiskSpace {
   /** Free bytes without the reserve, at the last look; negative while the reserve is in use. */
   public long freeBytes() {
     return freeBytes;
+  }
+
+  /** From 0 to 100, at the last look. */
+  public int usedPercent() {
+    return usedPercent;
   }
 }

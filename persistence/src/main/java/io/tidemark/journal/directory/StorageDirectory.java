@@ -15,8 +15,8 @@ import java.util.UUID;
 /**
  * The directory with all data of one node. It is locked while it is open.
  *
- * <p>Its identity ({@code meta.properties}) never changes once it is written. It has a random
- * directory ID, and later also the broker and the cluster to which the directory belongs.
+ * <p>Its identity ({@code meta.properties}) has a random directory ID, and later also the broker
+ * and the cluster to which the directory belongs.
  */
 public final class StorageDirectory implements AutoCloseable {
   /** How the directory's last use ended. This decides what may have been lost. */
@@ -187,6 +187,23 @@ public final class StorageDirectory implements AutoCloseable {
   public synchronized void recordCluster(UUID clusterId) throws IOException {
     if (open) {
       identity = identity.withCluster(path, clusterId);
+    }
+  }
+
+  /** Records a generation of the controller quorum, unless the directory has a higher one. */
+  public synchronized void recordGeneration(long generation) throws IOException {
+    if (open && generation > identity.generation()) {
+      identity = identity.with(path, identity.directoryId(), generation);
+    }
+  }
+
+  /**
+   * Gives the directory a new ID, so that the cluster counts it as empty. Its logs stay: they may
+   * be the last copies.
+   */
+  public synchronized void renew(long generation) throws IOException {
+    if (open) {
+      identity = identity.with(path, UUID.randomUUID(), generation);
     }
   }
 

@@ -180,7 +180,8 @@ class StorageDirectoryTest {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       UUID id = directory.directoryId();
       assertEquals(
-          new DirectoryIdentity(1, id, OptionalInt.of(3), Optional.of(own)), directory.identity());
+          new DirectoryIdentity(1, id, OptionalInt.of(3), Optional.of(own), 0),
+          directory.identity());
       UUID other = UUID.randomUUID();
 
       StorageException refused =

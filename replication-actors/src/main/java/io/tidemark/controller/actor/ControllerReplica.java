@@ -16,7 +16,6 @@ import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.controller.ControllerSettings;
-import io.tidemark.controller.LateVoters;
 import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.PartitionLog;
@@ -32,12 +31,12 @@ import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.quorum.ClusterCheck;
+import io.tidemark.quorum.DirectoryCheck;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
-import io.tidemark.quorum.VoterChange;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.actor.DeadlineTimer;
 import io.tidemark.replica.actor.FetchResponder;
@@ -53,8 +52,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -96,24 +95,25 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
-  private record AddLateVoter() implements ReplicaMessage.Local {}
+  private record HealingTick() implements ReplicaMessage.Local {}
 
   private record ControllerTick() implements ReplicaMessage.Local {}
 
   /**
-   * @param clusterId returns the cluster of this node's directory; null while it has none
    * @param broker receives each new metadata image, and changes of the controller
+   * @param voters receives the voters with each new image; must not block
    */
   public record Setup(
       QuorumMember member,
       QuorumSettings quorum,
       ControllerSettings controller,
       LogAccess.Place place,
-      Supplier<UUID> clusterId,
-      ActorRef<BrokerMessage> broker) {}
+      MemberDirectory directory,
+      ActorRef<BrokerMessage> broker,
+      BiConsumer<List<Voter>, MetadataImage> voters) {}
 
   private static final Duration CONTROLLER_TICK = Duration.ofMillis(50);
-  private static final Duration LATE_VOTER_TICK = Duration.ofSeconds(1);
+  private static final Duration HEALING_TICK = Duration.ofMillis(250);
 
   private final Setup setup;
   private final TimerScheduler<ReplicaMessage> timers;
@@ -124,7 +124,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final FetchResponder reads;
   private final DeadlineTimer deadline;
   private final QuorumTransport transport;
-  private final LateVoters lateVoters;
+  private final DirectoryGate gate;
   private final CommittedMetadata metadata;
   private final ControllerActivation activation;
   private final ClusterCheck cluster;
@@ -138,10 +138,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     this.quorum = new QuorumCore(setup.member(), setup.quorum());
     this.controller = new ControllerCore(setup.controller());
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
-    this.transport = new QuorumTransport(context, quorum::addressOf, setup.clusterId());
+    this.transport = new QuorumTransport(context, quorum::addressOf, setup.directory());
     this.activation = new ControllerActivation(setup.member().self());
-    this.cluster = new ClusterCheck(setup.clusterId());
-    this.lateVoters = new LateVoters(setup.member());
+    this.cluster = new ClusterCheck(setup.directory()::clusterId);
     this.log =
         new LogAccess(
             context,
@@ -149,6 +148,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
     this.metadata = new CommittedMetadata(context, quorum, log, this::imageChanged);
+    this.gate =
+        new DirectoryGate(
+            setup.member(), setup.directory(), quorum::log, metadata::image, transport);
     this.reads =
         new FetchResponder(
             context, () -> "the metadata log", setup.member().self(), log, pendingRequests);
@@ -163,7 +165,10 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   public Receive<ReplicaMessage> createReceive() {
     return newReceiveBuilder()
         .onMessage(ReplicaMessage.Ask.class, this::onAsk)
-        .onMessage(QuorumAsk.class, m -> cluster.isForeign(m.clusterId()) ? this : onAsk(m.ask()))
+        .onMessage(QuorumAsk.class, this::onQuorumAsk)
+        .onMessage(
+            ReplicaMessage.Outdated.class,
+            m -> pass(gate.check().expected(m.expected()), null, () -> this))
         .onMessage(
             ReplicaMessage.Reply.class,
             m -> run(new QuorumInput.Answered(m.requestId(), m.response())))
@@ -174,20 +179,44 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(CommittedMetadata.ReadCompleted.class, this::onMetadataRead)
         .onMessage(QuorumTransport.LogEnd.class, m -> control(m.report()))
         .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
-        .onMessage(ReplicaMessage.Vote.class, this::onVote)
+        .onMessage(
+            ReplicaMessage.Vote.class,
+            m -> pass(gate.check().expected(m.expected()), m.replyTo(), () -> onVote(m)))
         .onMessage(
             ReplicaMessage.VoteReply.class, m -> run(new QuorumInput.VoteAnswered(m.response())))
         .onMessage(ReplicaMessage.Begin.class, m -> run(new QuorumInput.BeginArrived(m.message())))
         .onMessage(ReplicaMessage.End.class, m -> run(new QuorumInput.EndArrived(m.message())))
-        .onMessage(ReplicaMessage.Hello.class, this::onHello)
+        .onMessage(
+            ReplicaMessage.Hello.class,
+            m -> pass(gate.check().greeted(m.generation()), m.replyTo(), () -> onHello(m)))
         .onMessage(HelloReply.class, this::onHelloReply)
         .onMessage(Suspect.class, m -> run(new QuorumInput.Suspected(m.voterId())))
         .onMessage(CreateQuorum.class, m -> run(new QuorumInput.CreateRequested()))
-        .onMessage(AddLateVoter.class, this::onAddLateVoter)
+        .onMessage(HealingTick.class, this::onHealingTick)
         .onMessage(Resign.class, m -> run(new QuorumInput.ResignRequested()))
         .onSignal(Terminated.class, this::onLogTerminated)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
+  }
+
+  private Behavior<ReplicaMessage> onQuorumAsk(QuorumAsk wrapped) {
+    ReplicaMessage.Ask ask = wrapped.ask();
+    return cluster.isForeign(wrapped.clusterId())
+        ? this
+        : pass(
+            gate.check().asked(wrapped.generation(), ask.request()),
+            ask.replyTo(),
+            () -> onAsk(ask));
+  }
+
+  private Behavior<ReplicaMessage> pass(
+      DirectoryCheck.Verdict verdict,
+      ActorRef<?> sender,
+      Supplier<Behavior<ReplicaMessage>> accepted) {
+    if (verdict instanceof DirectoryCheck.Accept) {
+      return accepted.get();
+    }
+    return gate.reject(verdict, sender) ? Behaviors.stopped() : this;
   }
 
   private Behavior<ReplicaMessage> onAsk(ReplicaMessage.Ask ask) {
@@ -207,7 +236,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onHello(ReplicaMessage.Hello hello) {
     long token =
         pendingRequests.<HelloResponse>remember(
-            response -> hello.replyTo().tell(new HelloReply(response, setup.clusterId().get())));
+            response ->
+                hello.replyTo().tell(new HelloReply(response, setup.directory().clusterId())));
     return run(new QuorumInput.HelloArrived(token, hello.request()));
   }
 
@@ -251,15 +281,13 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  private Behavior<ReplicaMessage> onAddLateVoter(AddLateVoter tick) {
-    lateVoters
-        .next(metadata.image(), quorum.voters())
-        .ifPresent(
-            voter -> {
-              long token = pendingRequests.remember(answer -> {});
-              run(new QuorumInput.VoterChangeRequested(token, new VoterChange.Add(voter)));
-            });
-    return this;
+  private Behavior<ReplicaMessage> onHealingTick(HealingTick tick) {
+    gate.greetAbsent(deadline.now());
+    return quorum.isLeader()
+        ? control(
+            new ControllerInput.Heal(
+                quorum.voters(), quorum.describe(deadline.now()), setup.member().lateVoters()))
+        : this;
   }
 
   private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
@@ -273,6 +301,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       return run(new QuorumInput.LogPersisted(persisted.state()));
     }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
+      gate.greet(recovered.state().voters());
       return run(new QuorumInput.LogRecovered(recovered.state()));
     }
     throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
@@ -352,7 +381,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
       pendingRequests.answer(answer.token(), QuorumRequests.responseOf(answer));
     } else if (effect instanceof QuorumEffect.Message message) {
-      transport.deliver(message);
+      transport.deliver(message, gate.check());
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
       pendingRequests.answer(answer.token(), answer.response());
     } else if (effect instanceof QuorumEffect.AnswerHello answer) {
@@ -418,9 +447,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private void activated(ControllerInput.Activated activated) {
     int self = setup.member().self();
     timers.startTimerWithFixedDelay(new ControllerTick(), CONTROLLER_TICK);
-    if (lateVoters.areExpected()) {
-      timers.startTimerWithFixedDelay(new AddLateVoter(), LATE_VOTER_TICK);
-    }
+    timers.startTimerWithFixedDelay(new HealingTick(), HEALING_TICK);
     getContext()
         .getLog()
         .info("broker {} is the active controller in epoch {}", self, activated.epoch());
@@ -431,12 +458,13 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private void deactivate() {
     if (activation.lostLeadership()) {
       timers.cancel(new ControllerTick());
-      timers.cancel(new AddLateVoter());
+      timers.cancel(new HealingTick());
       control(new ControllerInput.Deactivated());
     }
   }
 
   private void imageChanged(MetadataImage newer) {
+    setup.voters().accept(quorum.voters(), newer);
     setup.broker().tell(new VotersKnown(quorum.voters()));
     setup.broker().tell(new ImageChanged(newer));
   }
@@ -461,6 +489,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
         append(append.records());
       } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
         transport.askLogEnd(ask, setup.broker().path().toStringWithoutAddress());
+      } else if (effect instanceof ControllerEffect.ChangeVoters voters) {
+        long token = pendingRequests.remember(answer -> {});
+        run(new QuorumInput.VoterChangeRequested(token, voters.change()));
+      } else if (effect instanceof ControllerEffect.Inform news) {
+        getContext().getLog().info(news.message());
       } else if (effect instanceof ControllerEffect.Warn warning) {
         getContext().getLog().warn(warning.message());
       } else {

@@ -8,6 +8,8 @@ import akka.pattern.Patterns;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.metadata.Broker;
+import io.tidemark.protocol.QuorumMessage;
+import io.tidemark.quorum.DirectoryCheck;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
@@ -15,10 +17,8 @@ import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 
 /** Sends messages to other members of the quorum. */
 final class QuorumTransport {
@@ -32,31 +32,36 @@ final class QuorumTransport {
 
   private final ActorContext<ReplicaMessage> context;
   private final IntFunction<String> addresses;
-  private final Supplier<UUID> clusterId;
+  private final MemberDirectory directory;
   private final Map<String, ActorSelection> members = new HashMap<>();
 
   /**
    * @param addresses returns a member's address; null when unknown
-   * @param clusterId returns the cluster of this node's directory; null while it has none
    */
   QuorumTransport(
       ActorContext<ReplicaMessage> context,
       IntFunction<String> addresses,
-      Supplier<UUID> clusterId) {
-    this.clusterId = clusterId;
+      MemberDirectory directory) {
+    this.directory = directory;
     this.context = context;
     this.addresses = addresses;
   }
 
-  void deliver(QuorumEffect.Message effect) {
+  void deliver(QuorumEffect.Message effect, DirectoryCheck check) {
     if (effect instanceof QuorumEffect.SendVote vote) {
-      send(vote.to(), new ReplicaMessage.Vote(vote.request(), context.getSelf().narrow()));
+      check
+          .expectationOf(vote.request().voterDirectory())
+          .ifPresent(
+              it ->
+                  send(
+                      vote.to(),
+                      new ReplicaMessage.Vote(vote.request(), it, context.getSelf().narrow())));
     } else if (effect instanceof QuorumEffect.SendBegin begin) {
       send(begin.to(), new ReplicaMessage.Begin(begin.message()));
     } else if (effect instanceof QuorumEffect.SendEnd end) {
       send(end.to(), new ReplicaMessage.End(end.message()));
     } else if (effect instanceof QuorumEffect.SendHello hello) {
-      tell(hello.address(), new ReplicaMessage.Hello(hello.request(), context.getSelf().narrow()));
+      greet(hello.address(), hello.request());
     } else {
       throw new IllegalArgumentException("unknown message " + effect);
     }
@@ -65,8 +70,15 @@ final class QuorumTransport {
   /** Sends a request for the metadata log. */
   void ask(ReplicaEffect.Send send) {
     var ask = new ReplicaMessage.Ask(send.requestId(), send.request(), context.getSelf().narrow());
-    UUID own = clusterId.get();
-    send(send.to(), own == null ? ask : new ReplicaMessage.QuorumAsk(own, ask));
+    send(
+        send.to(),
+        new ReplicaMessage.QuorumAsk(directory.clusterId(), directory.generation(), ask));
+  }
+
+  void greet(String address, QuorumMessage.HelloRequest hello) {
+    tell(
+        address,
+        new ReplicaMessage.Hello(hello, directory.generation(), context.getSelf().narrow()));
   }
 
   void send(int to, ReplicaMessage message) {

@@ -4,6 +4,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.CompactionStatus;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaStatus;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -13,6 +14,7 @@ final class ReplicaOffsets {
   private final AtomicLong end = new AtomicLong(-1);
   private final AtomicLong highWatermark = new AtomicLong(-1);
 
+  private final AtomicBoolean aheadOfLeader = new AtomicBoolean();
   private final AtomicReference<CompactionStatus> compaction =
       new AtomicReference<>(CompactionStatus.NONE);
 
@@ -22,6 +24,7 @@ final class ReplicaOffsets {
       end.setRelease(core.log().endOffset());
       highWatermark.setRelease(core.highWatermark());
       compaction.setRelease(core.compactionStatus());
+      aheadOfLeader.setRelease(core.isAheadOfLeader());
     }
   }
 
@@ -29,6 +32,13 @@ final class ReplicaOffsets {
     // First, so that it is not beyond the end.
     long committed = highWatermark.get();
     return new ReplicaStatus(
-        partition, start.get(), end.get(), committed, failure, damaged, compaction.get());
+        partition,
+        start.get(),
+        end.get(),
+        committed,
+        failure,
+        damaged,
+        compaction.get(),
+        aheadOfLeader.get());
   }
 }

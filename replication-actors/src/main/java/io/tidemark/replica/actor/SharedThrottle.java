@@ -22,6 +22,11 @@ public final class SharedThrottle {
     }
 
     @Override
+    public synchronized void setRate(long bytesPerSecond) {
+      super.setRate(bytesPerSecond);
+    }
+
+    @Override
     public synchronized void take(long bytes, long now) {
       super.take(bytes, now);
     }

@@ -75,7 +75,7 @@ class QuorumTransportTest {
         context ->
             Behaviors.withTimers(
                 timers -> {
-                  QuorumTransport mail = new QuorumTransport(context, id -> address, () -> null);
+                  QuorumTransport mail = new QuorumTransport(context, id -> address, null);
                   int[] epoch = {0};
                   ReplicaMessage tick = new ControllerReplica.Resign();
                   timers.startTimerWithFixedDelay(tick, EACH);

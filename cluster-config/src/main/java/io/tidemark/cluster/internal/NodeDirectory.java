@@ -1,0 +1,81 @@
+package io.tidemark.cluster.internal;
+
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.controller.actor.MemberDirectory;
+import io.tidemark.journal.directory.StorageDirectory;
+import java.io.IOException;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Changes the identity of the node's directory when its quorum member asks for it. */
+final class NodeDirectory implements MemberDirectory {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
+
+  private final ActorSystem<?> system;
+  private final StorageDirectory directory;
+  private final AtomicBoolean writing = new AtomicBoolean();
+  private volatile long generation;
+
+  NodeDirectory(ActorSystem<?> system, StorageDirectory directory) {
+    this.system = system;
+    this.directory = directory;
+    this.generation = directory.identity().generation();
+  }
+
+  @Override
+  public UUID clusterId() {
+    return directory.identity().clusterId().orElse(null);
+  }
+
+  @Override
+  public long generation() {
+    return generation;
+  }
+
+  @Override
+  public void adopt(long newer) {
+    alone(
+        () -> {
+          try {
+            directory.recordGeneration(newer);
+            generation = directory.identity().generation();
+          } catch (IOException e) {
+            LOG.warn(
+                "Cannot write the quorum's generation to {}; the node tries again: {}",
+                directory.path(),
+                e.toString());
+          }
+          writing.set(false);
+        });
+  }
+
+  /** It ends the system as the split-brain resolver does, because applications restart it then. */
+  @Override
+  public void renew(long newer, String reason) {
+    alone(
+        () -> {
+          LOG.warn(
+              "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node ends its actor system; when it starts again, it catches up by itself",
+              directory.path(),
+              reason);
+          try {
+            directory.renew(newer);
+          } catch (IOException e) {
+            LOG.error(
+                "Cannot write a new ID to {}; the next start tries again", directory.path(), e);
+          }
+          CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
+        });
+  }
+
+  /** Skips the write while another one runs. The message that caused it comes again. */
+  private void alone(Runnable write) {
+    if (writing.compareAndSet(false, true)) {
+      system.dispatchers().lookup(DispatcherSelector.blocking()).execute(write);
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.controller;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.log.LogSnapshot;
+import io.tidemark.log.LogState;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.quorum.Epochs;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Makes one member the only voter, after most voters were lost. Its log becomes the history of the
+ * cluster, including records that it did not know to be committed.
+ *
+ * <p>The lost voters may have decided more. So every number that fences something makes a leap, and
+ * no replica counts as in sync: {@link UncleanElections} asks all of them for their logs.
+ */
+public final class ForcedRecovery {
+  /** Above the elections that a survivor can have missed, and far below the limit of a leap. */
+  public static final int EPOCH_LEAP = 1 << 16;
+
+  /** For the offsets, which are also the brokers' epochs, and for producer IDs. */
+  static final long OFFSET_LEAP = 1_000_000_000;
+
+  private ForcedRecovery() {}
+
+  /**
+   * A generation is above all earlier ones, also those that a restored directory has never seen.
+   *
+   * @param wallClockSeconds seconds since the epoch
+   */
+  public static long nextGeneration(long known, long wallClockSeconds) {
+    return Math.max(known + 1, wallClockSeconds);
+  }
+
+  /**
+   * The snapshot that replaces the survivor's log.
+   *
+   * @param image the metadata of the whole log
+   */
+  public static LogSnapshot snapshot(LogState log, MetadataImage image, Voter survivor) {
+    return new LogSnapshot(
+        log.endOffset() + OFFSET_LEAP,
+        Math.max(log.lastEpoch(), Epochs.isDamaged(log) ? 0 : log.vote().epoch()) + EPOCH_LEAP,
+        List.of(survivor),
+        MetadataSnapshot.of(recover(image, log.voters(), survivor.id())));
+  }
+
+  static MetadataImage recover(MetadataImage image, List<Voter> voters, int survivor) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(image);
+    changes.add(new MetadataRecord.QuorumRecovered(survivor));
+    changes.add(new MetadataRecord.ProducerIdsGiven(image.nextProducerId() + OFFSET_LEAP));
+    for (Broker broker : image.brokers().values()) {
+      changes.add(new MetadataRecord.BrokerFenced(broker.id(), broker.epoch(), true));
+    }
+    changes.changeNode(survivor, node -> node.takingVoteOf(NodeState.NOBODY));
+    // Their places stay open: for nodes with the same IDs, or else for other nodes.
+    List<Integer> lost =
+        new ArrayList<>(
+            voters.stream().map(Voter::id).filter(image.brokers()::containsKey).toList());
+    if (!lost.remove((Integer) survivor) && !lost.isEmpty()) {
+      changes.changeNode(lost.remove(0), node -> node.withLost(true));
+    }
+    lost.forEach(id -> changes.changeNode(id, node -> node.withLost(true).takingVoteOf(id)));
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> changes.add(new MetadataRecord.PartitionChanged(id, distrusted(state))));
+    return changes.image();
+  }
+
+  private static PartitionState distrusted(PartitionState state) {
+    int epoch = state.leaderEpoch() + EPOCH_LEAP;
+    return new PartitionState(
+        state.replicas(),
+        List.of(),
+        List.of(),
+        PartitionState.NO_LEADER,
+        epoch,
+        state.partitionEpoch() + EPOCH_LEAP,
+        false,
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        LeaderElection.EPOCH_TO_COME,
+        state.pinned());
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.controller;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.ControllerInput.Heal;
+import io.tidemark.controller.MovePlan.Purpose;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.NodeState;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The work that the active controller does without a request: it notices lost nodes, moves votes,
+ * and starts the moves of the {@link Planner}.
+ *
+ * <p>Only timers are kept here. All progress is in the metadata, so the next controller continues.
+ */
+final class Healing {
+  private final HealingSettings settings;
+  private final BrokerRegistration registration;
+  private final VoterHealing voters = new VoterHealing();
+  private final DirectoryProgress directories;
+  private final Map<Integer, Long> downSince = new HashMap<>();
+  private int expectedVoters = Integer.MAX_VALUE;
+
+  /** The metadata for which the planner last found no move; null for none. */
+  private MetadataImage planned;
+
+  private List<Broker> running = List.of();
+
+  /** Since then the same nodes have run, and there was work for the balance. */
+  private long unevenSince;
+
+  private boolean wasEven = true;
+
+  Healing(HealingSettings settings, BrokerRegistration registration) {
+    this.settings = settings;
+    this.registration = registration;
+    this.directories = new DirectoryProgress(settings.seenInterval().toNanos());
+  }
+
+  /** Returns the effects that must follow the records. */
+  List<ControllerEffect> step(Heal input, MetadataBatchBuilder changes, long now) {
+    List<ControllerEffect> effects = new ArrayList<>();
+    expectedVoters = Math.max(input.voters().size(), input.lateVoters().size());
+    noticeAbsences(input.voters(), changes, now, effects);
+    voters.step(input, changes, effects);
+    move(changes, now, effects);
+    directories.step(input, changes, now);
+    return effects;
+  }
+
+  /** How many voters the quorum is meant to have; unlimited before the first step. */
+  int expectedVoters() {
+    return expectedVoters;
+  }
+
+  private void noticeAbsences(
+      List<Voter> voting, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+    downSince.keySet().retainAll(changes.image().brokers().keySet());
+    for (Broker broker : changes.image().brokers().values()) {
+      int id = broker.id();
+      NodeState node = changes.image().nodes().of(id);
+      if (!broker.fenced()) {
+        downSince.remove(id);
+        changes.changeNode(id, it -> it.withLost(false));
+      } else if (!node.lost()
+          && now - downSince.computeIfAbsent(id, it -> now) >= settings.healAfter().toNanos()) {
+        changes.changeNode(id, it -> it.withLost(true));
+        effects.add(
+            new ControllerEffect.Warn(
+                "Node %d has been down for %d s (tidemark.healing.heal-after). Other nodes take its replicas and its vote, if they can"
+                    .formatted(id, settings.healAfter().toSeconds())));
+      } else if ((node.lost() || node.mode() == NodeState.Mode.NO_STORAGE)
+          && node.takesVoteOf() == NodeState.NOBODY
+          && voting.stream().noneMatch(it -> it.id() == id)
+          && registration.unregister(id, changes, now).error() == ErrorCode.NONE) {
+        effects.add(
+            new ControllerEffect.Inform(
+                "Node %d is unregistered: it is down, and has no replicas and no vote"
+                    .formatted(id)));
+      }
+    }
+  }
+
+  private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    if (planned != null && Planner.hasSameInput(planned, image)) {
+      return;
+    }
+    MovePlan plan = Planner.plan(image);
+    List<Broker> eligible = image.activeBrokers().stream().filter(Broker::eligible).toList();
+    if (wasEven || !eligible.equals(running)) {
+      unevenSince = now;
+    }
+    running = eligible;
+    wasEven = plan.moves().isEmpty() && plan.running() == 0 && plan.waiting().isEmpty();
+    planned = plan.moves().isEmpty() ? image : null;
+
+    boolean isStable = now - unevenSince >= settings.balanceAfter().toNanos();
+    Map<Purpose, Integer> started = new EnumMap<>(Purpose.class);
+    for (MovePlan.Move move : plan.moves()) {
+      if (isStable || move.purpose().isUrgent()) {
+        start(move, changes);
+        started.merge(move.purpose(), 1, Integer::sum);
+      }
+    }
+    started.forEach(
+        (purpose, count) ->
+            effects.add(
+                new ControllerEffect.Inform(
+                    "The controller moves %d %s %s"
+                        .formatted(
+                            count, count == 1 ? "partition" : "partitions", purpose.text()))));
+  }
+
+  private static void start(MovePlan.Move move, MetadataBatchBuilder changes) {
+    changes.reelect(
+        move.partition(),
+        (election, state) -> election.reassign(state, Assignment.of(state).to(move.target())));
+    if (move.purpose() == Purpose.LEADERS) {
+      changes.reelect(move.partition(), LeaderElection::preferFirst);
+    }
+  }
+}

@@ -1,0 +1,14 @@
+package io.tidemark.controller;
+
+import java.time.Duration;
+
+/**
+ * @param healAfter other nodes take the replicas and the vote of a node that is down for this long
+ * @param balanceAfter moves for balance begin when the nodes have not changed for this long
+ * @param seenInterval how often the controller records how far each directory has come. A copy of a
+ *     directory is noticed if it is about three intervals old
+ */
+public record HealingSettings(Duration healAfter, Duration balanceAfter, Duration seenInterval) {
+  public static final HealingSettings DEFAULT =
+      new HealingSettings(Duration.ofMinutes(15), Duration.ofSeconds(30), Duration.ofSeconds(2));
+}

@@ -1,0 +1,156 @@
+package io.tidemark.controller;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.MovePlan.Move;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.protocol.PartitionId;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.pcollections.HashTreePSet;
+
+/**
+ * How many replicas each node has after the running and the planned moves. Pinned partitions do not
+ * count: an operator's choice makes no other partition move.
+ */
+final class Loads {
+  private record OfTopic(UUID topicId, int node) {}
+
+  private final MetadataImage image;
+
+  /** The active nodes that run. */
+  private final List<Integer> nodes;
+
+  private final boolean hasRacks;
+  private final Map<Integer, Integer> replicas = new HashMap<>();
+  private final Map<OfTopic, Integer> byTopic = new HashMap<>();
+  private final Set<PartitionId> moved = new HashSet<>();
+
+  Loads(MetadataImage image) {
+    this.image = image;
+    this.nodes = image.activeBrokers().stream().filter(Broker::eligible).map(Broker::id).toList();
+    this.hasRacks = racksOf(nodes) > 1;
+    image.partitions().forEach((id, state) -> add(id, Assignment.of(state).target(), 1));
+  }
+
+  private void add(PartitionId id, List<Integer> target, int count) {
+    if (!image.partition(id).pinned()) {
+      for (int node : target) {
+        replicas.merge(node, count, Integer::sum);
+        byTopic.merge(new OfTopic(id.topicId(), node), count, Integer::sum);
+      }
+    }
+  }
+
+  void moved(PartitionId id, List<Integer> target) {
+    add(id, Assignment.of(image.partition(id)).target(), -1);
+    add(id, target, 1);
+    moved.add(id);
+  }
+
+  List<Integer> nodes() {
+    return nodes;
+  }
+
+  int of(int node) {
+    return replicas.getOrDefault(node, 0);
+  }
+
+  boolean isMoved(PartitionId id) {
+    return moved.contains(id);
+  }
+
+  /** Only a partition that is whole and at rest moves without need. */
+  boolean isMovable(PartitionId id) {
+    PartitionState state = image.partition(id);
+    return !state.pinned()
+        && !isMoved(id)
+        && !Assignment.of(state).isInProgress()
+        && state.isr().size() == state.replicas().size()
+        && nodes.containsAll(state.replicas());
+  }
+
+  List<PartitionId> movableOn(int node) {
+    return image.assignments().getOrDefault(node, HashTreePSet.empty()).stream()
+        .filter(this::isMovable)
+        .toList();
+  }
+
+  boolean hasRacks() {
+    return hasRacks;
+  }
+
+  long racksOf(List<Integer> some) {
+    return some.stream().map(id -> image.brokers().get(id).rack()).distinct().count();
+  }
+
+  static List<Integer> replaced(List<Integer> target, int from, int to) {
+    return target.stream().map(id -> id == from ? to : id).toList();
+  }
+
+  /** Replaces one replica. It prefers an unused rack, then a node with few replicas. */
+  Optional<List<Integer>> withSuccessor(List<Integer> target, int from) {
+    return nodes.stream()
+        .filter(to -> mayTake(target, to))
+        .min(
+            Comparator.<Integer>comparingLong(to -> -racksOf(replaced(target, from, to)))
+                .thenComparingInt(this::of))
+        .map(to -> replaced(target, from, to));
+  }
+
+  private boolean mayTake(List<Integer> target, int node) {
+    return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
+  }
+
+  /** Each such move lowers the sum of the squared loads, so the moves come to an end. */
+  boolean evensOut(List<Integer> target, int from, int to) {
+    return of(from) - of(to) >= 2
+        && nodes.contains(to)
+        && mayTake(target, to)
+        && (!hasRacks || racksOf(replaced(target, from, to)) >= racksOf(target));
+  }
+
+  /**
+   * A move from the fullest node to the emptiest, of the topic that is most uneven between them.
+   */
+  Optional<Move> mostUsefulMove() {
+    List<Integer> rising = nodes.stream().sorted(Comparator.comparingInt(this::of)).toList();
+    for (int i = rising.size() - 1; i > 0 && of(rising.get(i)) - of(rising.get(0)) >= 2; i--) {
+      int from = rising.get(i);
+      List<PartitionId> movable = movableOn(from);
+      for (int to : rising.subList(0, i)) {
+        Optional<Move> move =
+            movable.stream()
+                .filter(id -> evensOut(image.partition(id).replicas(), from, to))
+                .max(Comparator.comparingInt(id -> ofTopic(id, from) - ofTopic(id, to)))
+                .map(
+                    id ->
+                        new Move(
+                            id,
+                            replaced(image.partition(id).replicas(), from, to),
+                            MovePlan.Purpose.REPLICAS));
+        if (move.isPresent()) {
+          return move;
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private int ofTopic(PartitionId id, int node) {
+    return byTopic.getOrDefault(new OfTopic(id.topicId(), node), 0);
+  }
+
+  /** About how many replicas must still move for an even load; at least 1. */
+  int surplus() {
+    double mean = nodes.stream().mapToInt(this::of).average().orElse(0);
+    return Math.max(1, (int) nodes.stream().mapToDouble(it -> Math.max(0, of(it) - mean)).sum());
+  }
+}

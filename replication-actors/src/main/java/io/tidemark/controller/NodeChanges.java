@@ -1,0 +1,54 @@
+package io.tidemark.controller;
+
+import static io.tidemark.controller.Refusal.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.protocol.NodeState.Mode;
+import io.tidemark.protocol.PartitionId;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/** Changes the mode of a node, and notes how full its disk is. {@link Healing} does the rest. */
+final class NodeChanges {
+  private NodeChanges() {}
+
+  static ControllerResponse drain(int id, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    long others = image.activeBrokers().stream().filter(it -> it.id() != id).count();
+    for (PartitionId partition : image.partitionsOn(id)) {
+      List<Integer> target = Assignment.of(image.partition(partition)).target();
+      if (target.contains(id) && target.size() > others) {
+        return refuse(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "broker %d cannot be drained: %s has %d replicas, but only %d active brokers would be left; add a broker first",
+            id,
+            image.nameOf(partition),
+            target.size(),
+            others);
+      }
+    }
+    return setMode(id, Mode.DRAINING, changes);
+  }
+
+  static ControllerResponse setMode(int id, Mode mode, MetadataBatchBuilder changes) {
+    if (changes.image().nodes().of(id).mode() == Mode.NO_STORAGE) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "broker %d has no storage, so it has no replicas; you can stop it at any time",
+          id);
+    }
+    return change(id, node -> node.with(mode), changes);
+  }
+
+  static ControllerResponse change(
+      int id, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
+    if (!changes.image().brokers().containsKey(id)) {
+      return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id);
+    }
+    changes.changeNode(id, change);
+    return new ControllerResponse.Done(ErrorCode.NONE);
+  }
+}

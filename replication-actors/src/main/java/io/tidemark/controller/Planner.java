@@ -1,0 +1,223 @@
+package io.tidemark.controller;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.MovePlan.Move;
+import io.tidemark.controller.MovePlan.Obstacle;
+import io.tidemark.controller.MovePlan.Purpose;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.protocol.PartitionId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Chooses the next moves of replicas from the metadata alone. So a new controller continues, and
+ * every node can show the plan. The order is: lost and draining nodes, full disks, racks, the
+ * numbers of replicas, the numbers of leaders.
+ *
+ * <p>Invariants: a move keeps the number of replicas, and no replica that is in sync is removed
+ * before all target replicas are. Pinned partitions move only away from lost and draining nodes.
+ */
+public final class Planner {
+  private final MetadataImage image;
+  private final Loads loads;
+  private final List<Move> moves = new ArrayList<>();
+  private final Map<Obstacle, Integer> waiting = new EnumMap<>(Obstacle.class);
+  private final Set<Integer> shedding = new HashSet<>();
+  private final long down;
+  private int running;
+
+  /** The running moves that can finish. Others do not use up the limit. */
+  private int progressing;
+
+  private Planner(MetadataImage image) {
+    this.image = image;
+    this.loads = new Loads(image);
+    this.down = image.activeBrokers().stream().filter(it -> !it.eligible()).count();
+  }
+
+  public static MovePlan plan(MetadataImage image) {
+    return new Planner(image).plan();
+  }
+
+  /** Returns true only if both images have the same plan. It takes no time. */
+  @SuppressWarnings("ReferenceEquality") // Images share their unchanged parts.
+  static boolean hasSameInput(MetadataImage one, MetadataImage other) {
+    return one.partitions() == other.partitions()
+        && one.brokers() == other.brokers()
+        && one.nodes().states() == other.nodes().states()
+        && one.settings() == other.settings();
+  }
+
+  private MovePlan plan() {
+    List<PartitionId> lost = new ArrayList<>();
+    List<PartitionId> others = new ArrayList<>();
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              List<Integer> target = Assignment.of(state).target();
+              count(state, target);
+              (target.stream().anyMatch(it -> image.nodes().of(it).lost()) ? lost : others).add(id);
+            });
+    lost.forEach(id -> replace(id, Purpose.HEAL));
+    others.forEach(id -> replace(id, Purpose.DRAIN));
+    others.forEach(this::cancelIfUseless);
+    loads.nodes().forEach(this::relieveIfFull);
+    others.forEach(this::spreadOverRacks);
+    balanceReplicas();
+    if (moves.isEmpty() && progressing == 0 && balanceObstacle() == null) {
+      moves.addAll(PreferredLeaders.balance(image, loads, MovePlan.MAX_MOVES));
+    }
+    return new MovePlan(List.copyOf(moves), running, Collections.unmodifiableMap(waiting));
+  }
+
+  private void count(PartitionState state, List<Integer> target) {
+    if (!Assignment.of(state).isInProgress()) {
+      return;
+    }
+    running++;
+    shedding.addAll(state.removing());
+    if (state.leader() == PartitionState.NO_LEADER) {
+      await(Obstacle.NO_LEADER, 1);
+    } else if (target.stream().allMatch(id -> image.brokers().get(id).eligible())) {
+      progressing++;
+    } else {
+      await(Obstacle.NODE_DOWN, 1);
+    }
+  }
+
+  /** Replaces all leaving replicas in one move, because a move ends only when all are in sync. */
+  private void replace(PartitionId id, Purpose purpose) {
+    PartitionState state = image.partition(id);
+    List<Integer> before = Assignment.of(state).target();
+    // A new target would drop an added replica at once. If it is in sync, it leaves in a later
+    // move.
+    List<Integer> leaving =
+        before.stream()
+            .filter(it -> !image.nodes().of(it).stays())
+            .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
+            .toList();
+    if (leaving.isEmpty()) {
+      return;
+    }
+    List<Integer> target = before;
+    for (int from : leaving) {
+      target = loads.withSuccessor(target, from).orElse(target);
+    }
+    boolean isDrained =
+        leaving.stream().noneMatch(it -> image.nodes().of(it).mode() == NodeState.Mode.ACTIVE);
+    if (state.leader() == PartitionState.NO_LEADER) {
+      await(Obstacle.NO_LEADER, 1);
+    } else if (!isDrained && 2 * down >= image.activeBrokers().size()) {
+      await(Obstacle.MANY_DOWN, 1);
+    } else if (target.equals(before)) {
+      await(before.containsAll(loads.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
+    } else {
+      start(id, target, purpose, obstacle());
+    }
+  }
+
+  /** The node that a replica is leaving is back, and has fewer replicas than its successor. */
+  private void cancelIfUseless(PartitionId id) {
+    PartitionState state = image.partition(id);
+    if (state.pinned()
+        || state.adding().size() != 1
+        || state.removing().size() != 1
+        || loads.isMoved(id)
+        || obstacle() == Obstacle.PAUSED) {
+      return;
+    }
+    int added = state.adding().get(0);
+    int removed = state.removing().get(0);
+    List<Integer> target = Assignment.of(state).target();
+    if (state.isr().contains(removed)
+        && !state.isr().contains(added)
+        && loads.evensOut(target, added, removed)) {
+      start(id, Loads.replaced(target, added, removed), Purpose.CANCEL, null);
+    }
+  }
+
+  /** One replica at a time, because their sizes are not known here. */
+  private void relieveIfFull(int node) {
+    if (image.nodes().of(node).disk() != NodeState.Disk.FULL || shedding.contains(node)) {
+      return;
+    }
+    for (PartitionId id : loads.movableOn(node)) {
+      Optional<List<Integer>> target =
+          loads
+              .withSuccessor(replicasOf(id), node)
+              .filter(it -> loads.racksOf(it) >= loads.racksOf(replicasOf(id)));
+      if (target.isPresent()) {
+        start(id, target.get(), Purpose.DISK, obstacle());
+        return;
+      }
+    }
+  }
+
+  private void spreadOverRacks(PartitionId id) {
+    List<Integer> replicas = replicasOf(id);
+    if (loads.hasRacks() && loads.isMovable(id) && loads.racksOf(replicas) < replicas.size()) {
+      replicas.stream()
+          .sorted(Comparator.comparingInt(it -> -loads.of(it)))
+          .flatMap(from -> loads.withSuccessor(replicas, from).stream())
+          .filter(target -> loads.racksOf(target) > loads.racksOf(replicas))
+          .findFirst()
+          .ifPresent(target -> start(id, target, Purpose.RACKS, balanceObstacle()));
+    }
+  }
+
+  private void balanceReplicas() {
+    for (Optional<Move> next = loads.mostUsefulMove();
+        next.isPresent();
+        next = loads.mostUsefulMove()) {
+      Obstacle obstacle = balanceObstacle();
+      if (obstacle != null) {
+        await(obstacle, loads.surplus());
+        return;
+      }
+      start(next.get().partition(), next.get().target(), Purpose.REPLICAS, null);
+    }
+  }
+
+  private List<Integer> replicasOf(PartitionId id) {
+    return image.partition(id).replicas();
+  }
+
+  /** Null when a move may start. */
+  private Obstacle obstacle() {
+    if (image.settings().areMovesPaused()) {
+      return Obstacle.PAUSED;
+    }
+    return progressing + moves.size() >= MovePlan.MAX_MOVES ? Obstacle.LIMIT : null;
+  }
+
+  /** A node that returns would undo the balance. */
+  private Obstacle balanceObstacle() {
+    boolean isAnyAway =
+        down > 0
+            && image.activeBrokers().stream()
+                .anyMatch(it -> !it.eligible() && !image.nodes().of(it.id()).lost());
+    return isAnyAway ? Obstacle.NODE_DOWN : obstacle();
+  }
+
+  private void start(PartitionId id, List<Integer> target, Purpose purpose, Obstacle obstacle) {
+    if (obstacle == null) {
+      moves.add(new Move(id, target, purpose));
+      loads.moved(id, target);
+    } else {
+      await(obstacle, 1);
+    }
+  }
+
+  private void await(Obstacle obstacle, int count) {
+    waiting.merge(obstacle, count, Integer::sum);
+  }
+}

@@ -1,0 +1,147 @@
+package io.tidemark.controller;
+
+import static io.tidemark.protocol.NodeState.NOBODY;
+
+import io.tidemark.controller.ControllerInput.Heal;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.quorum.VoterChange;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the number of working voters. A voter with a new directory gets its vote back, and the vote
+ * of a lost or draining node moves to another one.
+ *
+ * <p>Invariant: the metadata names the successor before the old voter is removed. So a controller
+ * that fails between the two changes of the voters leaves no vote behind.
+ */
+final class VoterHealing {
+  /** Gives each change its turn, because the quorum may refuse one until another is done. */
+  private int turn;
+
+  void step(Heal input, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    List<Voter> voters = input.voters();
+    List<VoterChange> due = new ArrayList<>();
+    for (int id : changes.image().nodes().states().keySet()) {
+      if (changes.image().nodes().of(id).takesVoteOf() != NOBODY) {
+        proceed(changes.image().brokers().get(id), voters, changes, effects).ifPresent(due::add);
+      }
+    }
+    if (!due.isEmpty()) {
+      effects.add(new ControllerEffect.ChangeVoters(due.get(Math.floorMod(turn++, due.size()))));
+    }
+    voters.forEach(voter -> replaceIfNeeded(voter, voters, changes));
+    addLateVoter(input, changes);
+  }
+
+  /** Returns the next change of the voters for this successor, if there is one now. */
+  private static Optional<VoterChange> proceed(
+      Broker successor,
+      List<Voter> voters,
+      MetadataBatchBuilder changes,
+      List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    int id = successor.id();
+    NodeState node = image.nodes().of(id);
+    int old = node.takesVoteOf();
+    boolean votes = votes(successor, voters);
+    boolean oldIsListed = isListed(old, voters) && !(old == id && votes);
+    Broker predecessor = image.brokers().get(old);
+    boolean oldWorks = predecessor != null && !predecessor.fenced() && votes(predecessor, voters);
+
+    if (votes && !oldIsListed) {
+      changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+      effects.add(
+          new ControllerEffect.Inform(
+              "Node %d is a voter now%s"
+                  .formatted(id, old == id ? "" : ", in place of node " + old)));
+    } else if (votes) {
+      return Optional.of(new VoterChange.Remove(old));
+    } else if (oldWorks && image.nodes().of(old).stays()) {
+      changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+    } else if (!node.stays()) {
+      successorOf(old, voters, image)
+          .ifPresent(
+              other -> {
+                changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
+                changes.changeNode(other.id(), it -> it.takingVoteOf(old));
+              });
+    } else if (successor.eligible()) {
+      // A voter that does not work leaves first: with it, a larger quorum needs one more vote.
+      if (isListed(id, voters) || oldIsListed && !oldWorks) {
+        return Optional.of(new VoterChange.Remove(isListed(id, voters) ? id : old));
+      }
+      return Optional.of(
+          new VoterChange.Add(new Voter(id, successor.directoryId(), successor.address())));
+    }
+    return Optional.empty();
+  }
+
+  private static void replaceIfNeeded(
+      Voter voter, List<Voter> voters, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    int id = voter.id();
+    Broker broker = image.brokers().get(id);
+    boolean isUnderWay =
+        image.nodes().of(id).takesVoteOf() != NOBODY
+            || image.nodes().states().values().stream().anyMatch(it -> it.takesVoteOf() == id);
+    if (broker == null || isUnderWay) {
+      return;
+    }
+    if (!image.nodes().of(id).stays()) {
+      successorOf(id, voters, image)
+          .ifPresent(other -> changes.changeNode(other.id(), it -> it.takingVoteOf(id)));
+    } else if (!votes(broker, voters)) {
+      changes.changeNode(id, it -> it.takingVoteOf(id));
+    }
+  }
+
+  /** After a single node has created the quorum, the other nodes of its settings follow. */
+  private static void addLateVoter(Heal input, MetadataBatchBuilder changes) {
+    MetadataImage image = changes.image();
+    boolean isAnyUnderWay =
+        image.nodes().states().values().stream().anyMatch(it -> it.takesVoteOf() != NOBODY);
+    if (input.voters().size() < input.lateVoters().size() && !isAnyUnderWay) {
+      candidates(input.voters(), image)
+          .filter(it -> input.lateVoters().contains(it.address()))
+          .findFirst()
+          .ifPresent(late -> changes.changeNode(late.id(), it -> it.takingVoteOf(late.id())));
+    }
+  }
+
+  /** Prefers the rack with the fewest other voters. */
+  private static Optional<Broker> successorOf(int old, List<Voter> voters, MetadataImage image) {
+    List<String> racks =
+        voters.stream()
+            .filter(it -> it.id() != old)
+            .map(it -> image.brokers().get(it.id()))
+            .filter(Objects::nonNull)
+            .map(Broker::rack)
+            .toList();
+    return candidates(voters, image)
+        .min(Comparator.comparingInt(it -> Collections.frequency(racks, it.rack())));
+  }
+
+  private static Stream<Broker> candidates(List<Voter> voters, MetadataImage image) {
+    return image.activeBrokers().stream()
+        .filter(it -> it.eligible() && !isListed(it.id(), voters))
+        .filter(it -> image.nodes().of(it.id()).takesVoteOf() == NOBODY);
+  }
+
+  private static boolean isListed(int id, List<Voter> voters) {
+    return voters.stream().anyMatch(it -> it.id() == id);
+  }
+
+  private static boolean votes(Broker broker, List<Voter> voters) {
+    return voters.stream()
+        .anyMatch(it -> it.id() == broker.id() && it.directoryId().equals(broker.directoryId()));
+  }
+}

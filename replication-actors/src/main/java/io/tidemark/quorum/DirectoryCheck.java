@@ -1,0 +1,141 @@
+package io.tidemark.quorum;
+
+import io.tidemark.log.LogState;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.QuorumMessage.Expectation;
+import io.tidemark.protocol.ReplicaRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Keeps two kinds of directories out of the quorum: an old copy, and one from before a forced
+ * recovery. Both have forgotten promises, or made them to another quorum. Such a directory gets a
+ * new ID, so that it counts as empty.
+ *
+ * <p>Invariant: an old copy gets no metadata and gives no vote. So it stays behind, and is noticed
+ * again after each restart, until it has its new ID.
+ */
+public class DirectoryCheck {
+
+  /** What becomes of a message. */
+  public sealed interface Verdict {}
+
+  /** The quorum gets it. */
+  public record Accept() implements Verdict {}
+
+  /** This member cannot judge it yet. The sender repeats it. */
+  public record Drop() implements Verdict {}
+
+  /** The quorum must not get it, and the sender must learn why. */
+  public record Refuse(Expectation expected) implements Verdict {}
+
+  /** This directory is empty, so it only stores the generation. The sender repeats its message. */
+  public record Adopt(long generation) implements Verdict {}
+
+  /** This member must stop, and start again with a new directory ID in this generation. */
+  public record Renew(long generation, String reason) implements Verdict {}
+
+  private static final long GREET_AGAIN_NANOS = 1_000_000_000;
+
+  private final UUID directoryId;
+  private final LongSupplier generation;
+  private final Supplier<LogState> log;
+  private final Supplier<MetadataImage> image;
+
+  /** The metadata below this offset was committed before this member started; −1 until then. */
+  private long recovered = -1;
+
+  private long greetAt;
+
+  /**
+   * @param log returns the durable log; null until it is recovered
+   * @param image returns the committed metadata
+   */
+  public DirectoryCheck(
+      UUID directoryId,
+      LongSupplier generation,
+      Supplier<LogState> log,
+      Supplier<MetadataImage> image) {
+    this.directoryId = directoryId;
+    this.generation = generation;
+    this.log = log;
+    this.image = image;
+  }
+
+  /** What a voter must have for its vote to count. Empty while this member reads its own log. */
+  public Optional<Expectation> expectationOf(UUID voter) {
+    if (recovered < 0 && log.get() != null) {
+      recovered = log.get().highWatermark();
+    }
+    return recovered < 0 || image.get().nextOffset() < recovered
+        ? Optional.empty()
+        : Optional.of(
+            new Expectation(generation.getAsLong(), voter, image.get().nodes().seenOffset(voter)));
+  }
+
+  /**
+   * The addresses to which the controller sends a hello now. Old voters that return do not ask a
+   * survivor that was no voter, so it must ask them.
+   */
+  public List<String> toGreet(long now) {
+    if (generation.getAsLong() == 0 || now < greetAt) {
+      return List.of();
+    }
+    greetAt = now + GREET_AGAIN_NANOS;
+    return image.get().brokers().values().stream()
+        .filter(it -> it.fenced() && !it.directoryId().equals(directoryId))
+        .map(Broker::address)
+        .toList();
+  }
+
+  /** Judges a request for the metadata log. */
+  public Verdict asked(long ofSender, ReplicaRequest<?> request) {
+    if (ofSender != generation.getAsLong() || !(request instanceof FetchRequest fetch)) {
+      return greeted(ofSender);
+    }
+    return expectationOf(fetch.directoryId())
+        .<Verdict>map(it -> fetch.fetchOffset() < it.endOffset() ? new Refuse(it) : new Accept())
+        .orElseGet(Drop::new);
+  }
+
+  /** Judges a hello. */
+  public Verdict greeted(long ofSender) {
+    return expected(new Expectation(ofSender, null, 0));
+  }
+
+  /**
+   * Judges a request for a vote, or a refusal. This member compares the offset with its own log,
+   * because a refusal may be the answer to a late message.
+   */
+  public Verdict expected(Expectation expected) {
+    long own = generation.getAsLong();
+    if (expected.generation() < own) {
+      return new Refuse(new Expectation(own, null, 0));
+    }
+    boolean namesOffset = directoryId.equals(expected.directoryId()) && expected.endOffset() > 0;
+    if (expected.generation() == own && !namesOffset) {
+      return new Accept();
+    }
+    LogState state = log.get();
+    if (state == null) {
+      return new Drop();
+    }
+    if (expected.generation() > own) {
+      return state.voters().isEmpty()
+          ? new Adopt(expected.generation())
+          : new Renew(
+              expected.generation(), "is from before a forced recovery of the controller quorum");
+    }
+    return state.endOffset() >= expected.endOffset()
+        ? new Accept()
+        : new Renew(
+            own,
+            "is an old copy: its metadata ends at offset %d, but it has had offset %d"
+                .formatted(state.endOffset(), expected.endOffset()));
+  }
+}

@@ -1,0 +1,372 @@
+package io.tidemark.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.MovePlan.Obstacle;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.AlterSettings;
+import io.tidemark.protocol.ControllerRequest.CreateTopic;
+import io.tidemark.protocol.ControllerRequest.DrainBroker;
+import io.tidemark.protocol.ControllerRequest.ReportDisk;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.protocol.PartitionId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class HealingTest {
+  private static final Duration HEAL_AFTER = HealingSettings.DEFAULT.healAfter();
+  private static final Duration BALANCE_AFTER = HealingSettings.DEFAULT.balanceAfter();
+
+  private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
+
+  private void succeeds(ControllerRequest request) {
+    assertEquals(ErrorCode.NONE, cluster.error(request));
+  }
+
+  private void create(String name, int partitions, int replicas) {
+    succeeds(new CreateTopic(cluster.topicId(), name, partitions, replicas, Map.of()));
+  }
+
+  private void healAfter(Duration time) {
+    cluster.heal();
+    cluster.now += time.toNanos();
+    cluster.heal();
+  }
+
+  /** All running replicas catch up. */
+  private void catchUp() {
+    cluster
+        .image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              List<Integer> running =
+                  state.replicas().stream()
+                      .filter(it -> cluster.image.brokers().get(it).eligible())
+                      .toList();
+              if (state.leader() >= 0 && !state.isr().containsAll(running)) {
+                assertEquals(ErrorCode.NONE, cluster.propose(id, running));
+              }
+            });
+  }
+
+  /** Fails if the moves never end. */
+  private void settle() {
+    for (int round = 0; round < 100; round++) {
+      catchUp();
+      healAfter(BALANCE_AFTER);
+      MovePlan plan = Planner.plan(cluster.image);
+      if (round > 3 && plan.moves().isEmpty() && plan.running() == 0) {
+        return;
+      }
+    }
+    throw new AssertionError("not at rest: " + Planner.plan(cluster.image));
+  }
+
+  private List<Integer> replicasOn(int... nodes) {
+    return IntStream.of(nodes).mapToObj(it -> cluster.image.partitionsOn(it).size()).toList();
+  }
+
+  private List<Integer> voters() {
+    return cluster.voters.stream().map(Voter::id).sorted().toList();
+  }
+
+  private Map<Obstacle, Integer> waiting() {
+    return Planner.plan(cluster.image).waiting();
+  }
+
+  private void startInRack(int id, String rack) {
+    cluster.register(
+        BrokerFixtures.registration(
+            id,
+            new UUID(id, 7),
+            new UUID(id, 0),
+            null,
+            "host" + id + ":1",
+            0,
+            rack,
+            1 << 20,
+            true,
+            List.of()));
+    cluster.beat(id);
+  }
+
+  @Test
+  void any_cluster_that_grows_ends_with_replicas_and_leaders_even_within_one() {
+    long seed = Long.getLong("tidemark.healing.seed", System.nanoTime());
+    Random random = new Random(seed);
+    for (int topic = 1 + random.nextInt(6); topic > 0; topic--) {
+      create("t" + topic, 1 + random.nextInt(40), 3);
+    }
+    IntStream.rangeClosed(4, 4 + random.nextInt(3)).forEach(cluster::start);
+
+    settle();
+
+    Set<Integer> nodes = cluster.image.brokers().keySet();
+    var replicas =
+        nodes.stream().mapToInt(it -> cluster.image.partitionsOn(it).size()).summaryStatistics();
+    var leaders =
+        nodes.stream()
+            .mapToLong(
+                node ->
+                    cluster.image.partitions().values().stream()
+                        .filter(it -> it.replicas().get(0).equals(node))
+                        .count())
+            .summaryStatistics();
+    assertTrue(replicas.getMax() - replicas.getMin() <= 1, replicas + ", seed " + seed);
+    assertTrue(leaders.getMax() - leaders.getMin() <= 1, leaders + ", seed " + seed);
+  }
+
+  @Test
+  void balance_waits_until_the_nodes_are_stable_and_runs_a_limited_number_of_moves() {
+    create("orders", 200, 3);
+    cluster.start(4);
+
+    healAfter(BALANCE_AFTER.minusSeconds(1));
+    assertEquals(List.of(0), replicasOn(4));
+    healAfter(Duration.ofSeconds(1));
+    cluster.heal();
+
+    assertEquals(List.of(MovePlan.MAX_MOVES), replicasOn(4));
+    assertEquals(Map.of(Obstacle.LIMIT, 100), waiting());
+  }
+
+  @Test
+  void paused_moves_start_when_they_are_resumed() {
+    create("orders", 4, 3);
+    cluster.start(4);
+    succeeds(AlterSettings.pauseMoves(true));
+    succeeds(new DrainBroker(1));
+
+    healAfter(BALANCE_AFTER);
+    assertEquals(List.of(0), replicasOn(4));
+    assertEquals(Set.of(Obstacle.PAUSED), waiting().keySet());
+
+    succeeds(AlterSettings.pauseMoves(false));
+    settle();
+    assertEquals(List.of(0, 4), replicasOn(1, 4));
+  }
+
+  @Test
+  void replicas_that_an_operator_chose_stay_until_the_topic_is_unpinned() {
+    succeeds(
+        new CreateTopic(
+            cluster.topicId(), "own", 2, 1, Map.of(), List.of(List.of(1), List.of(1)), false));
+    create("moved", 1, 1);
+    succeeds(new ControllerRequest.AlterPartitionReassignment("moved", 0, List.of(1)));
+    settle();
+    assertEquals(List.of(3, 0, 0), replicasOn(1, 2, 3));
+
+    succeeds(new ControllerRequest.UnpinTopic("own"));
+    settle();
+    assertEquals(List.of(2), replicasOn(1));
+  }
+
+  @Test
+  void drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart() {
+    cluster.start(4);
+    cluster.start(5);
+    create("orders", 30, 3);
+
+    succeeds(new DrainBroker(5));
+    settle();
+    cluster.restart(5, 2, true);
+    succeeds(new DrainBroker(4));
+    settle();
+    create("later", 30, 3);
+
+    assertEquals(List.of(60, 60, 60, 0, 0), replicasOn(1, 2, 3, 4, 5));
+    assertEquals(
+        ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+        cluster.error(new ControllerRequest.AlterPartitionReassignment("later", 0, List.of(4))));
+    succeeds(new ControllerRequest.ActivateBroker(4));
+    settle();
+    assertEquals(List.of(45, 0), replicasOn(4, 5));
+  }
+
+  @Test
+  void a_node_that_stays_away_loses_its_replicas_and_its_vote_and_is_then_forgotten() {
+    create("orders", 6, 3);
+    cluster.vote(1, 2, 3);
+    cluster.start(4);
+    cluster.die(3);
+
+    healAfter(HEAL_AFTER.minusSeconds(1));
+    assertEquals(List.of(6, 0), replicasOn(3, 4));
+    healAfter(Duration.ofSeconds(1));
+    assertEquals(List.of(6, 6), replicasOn(3, 4));
+    settle();
+
+    assertEquals(List.of(1, 2, 4), voters());
+    assertEquals(Set.of(1, 2, 4), cluster.image.brokers().keySet());
+    assertEquals(Map.of(), cluster.image.nodes().states());
+  }
+
+  @Test
+  void a_lost_node_that_returns_first_keeps_its_share() {
+    create("orders", 8, 3);
+    cluster.start(4);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+
+    cluster.restart(3, 2, true);
+    cluster.image.partitions().keySet().forEach(id -> cluster.propose(id, List.of(1, 2, 3)));
+    cluster.heal();
+
+    assertEquals(4, Planner.plan(cluster.image).running());
+  }
+
+  @Test
+  void nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained() {
+    create("orders", 6, 2);
+    cluster.start(4);
+    cluster.die(2);
+    cluster.die(3);
+
+    healAfter(HEAL_AFTER);
+    assertEquals(Map.of(Obstacle.MANY_DOWN, 4, Obstacle.NO_LEADER, 2), waiting());
+
+    succeeds(new DrainBroker(2));
+    cluster.heal();
+    assertEquals(List.of(4), replicasOn(4));
+  }
+
+  @Test
+  void a_drain_keeps_the_old_replica_until_the_new_one_is_in_sync_even_if_that_one_drains_too() {
+    PartitionId orders = cluster.create("orders", 3, Map.of());
+    cluster.start(4);
+    cluster.start(5);
+    cluster.die(2);
+    succeeds(new DrainBroker(1));
+    cluster.heal();
+    catchUp();
+
+    succeeds(new DrainBroker(4));
+    cluster.heal();
+
+    assertEquals(Set.of(1, 3, 4), Set.copyOf(cluster.state(orders).isr()));
+  }
+
+  @Test
+  void a_crowded_disk_gets_no_replicas_and_a_full_one_loses_them_one_at_a_time() {
+    create("orders", 4, 3);
+    cluster.start(4);
+    succeeds(new ReportDisk(4, NodeState.Disk.of(81, 80)));
+    succeeds(new ReportDisk(1, NodeState.Disk.of(91, 80)));
+    settle();
+    assertEquals(List.of(4, 0), replicasOn(1, 4));
+
+    succeeds(new ReportDisk(4, NodeState.Disk.of(80, 80)));
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(1), replicasOn(4));
+  }
+
+  @Test
+  void replicas_spread_over_a_new_rack_and_balance_does_not_undo_that() {
+    IntStream.of(1, 2, 3).forEach(id -> startInRack(id, "a"));
+    create("orders", 12, 2);
+    startInRack(4, "b");
+
+    settle();
+
+    assertEquals(List.of(4, 4, 4, 12), replicasOn(1, 2, 3, 4));
+  }
+
+  @Test
+  void a_voter_with_a_new_directory_votes_again_also_if_the_controller_changes_midway() {
+    cluster.vote(1, 2, 3);
+    cluster.die(3);
+    cluster.register(3, 2, false, 33);
+    cluster.beat(3);
+
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(1, 2), voters());
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.heal();
+    cluster.heal();
+
+    assertEquals(new UUID(33, 0), cluster.voters.get(2).directoryId());
+    assertEquals(NodeState.ACTIVE, cluster.image.nodes().of(3));
+  }
+
+  @Test
+  void a_draining_voter_leaves_only_after_its_successor_votes() {
+    cluster.vote(1, 2, 3);
+    succeeds(new DrainBroker(1));
+    settle();
+    assertEquals(List.of(1, 2, 3), voters());
+
+    cluster.start(4);
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(1, 2, 3, 4), voters());
+    cluster.heal();
+    assertEquals(List.of(2, 3, 4), voters());
+  }
+
+  @Test
+  void only_the_brokers_in_the_settings_become_late_voters() {
+    cluster.vote(1);
+    cluster.lateVoters.addAll(List.of("host1:1", "host3:1", "host9:1"));
+
+    settle();
+
+    assertEquals(List.of(1, 3), voters());
+  }
+
+  @Test
+  void
+      after_a_forced_recovery_an_empty_node_does_not_lead_while_a_silent_one_may_have_the_records() {
+    succeeds(
+        new CreateTopic(
+            cluster.topicId(), "orders", 1, 2, Map.of(), List.of(List.of(1, 2)), false));
+    PartitionId orders = cluster.image.partitionsOf("orders").get(0);
+    cluster.vote(1, 2, 3);
+    cluster.image = ForcedRecovery.recover(cluster.image, cluster.voters, 3);
+    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.register(1, 2, false, 11);
+    cluster.logEnds(1, -1, 0);
+    for (int tick = 0; tick < 300; tick++) {
+      cluster.beat(1);
+      cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
+    }
+    assertEquals(PartitionState.NO_LEADER, cluster.state(orders).leader());
+
+    cluster.restart(2, 2, true);
+    cluster.logEnds(2, 0, 10);
+    cluster.tickAt(cluster.now + ControllerFixture.SECOND / 5);
+    cluster.tick();
+
+    assertEquals(2, cluster.state(orders).leader());
+    assertTrue(cluster.state(orders).leaderEpoch() > ForcedRecovery.EPOCH_LEAP);
+  }
+
+  @Test
+  void a_snapshot_keeps_the_modes_of_nodes_and_the_settings() {
+    succeeds(new DrainBroker(1));
+    succeeds(AlterSettings.pauseMoves(true));
+    cluster.heal();
+    MetadataImage image = ForcedRecovery.recover(cluster.image, List.of(), 2);
+
+    for (MetadataImage each : List.of(cluster.image, image)) {
+      MetadataImage loaded = MetadataSnapshot.load(MetadataSnapshot.of(each), each.nextOffset());
+      assertEquals(each.nodes(), loaded.nodes());
+      assertEquals(each.settings(), loaded.settings());
+    }
+  }
+}

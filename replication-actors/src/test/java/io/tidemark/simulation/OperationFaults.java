@@ -1,0 +1,263 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.ForcedRecovery;
+import io.tidemark.controller.Planner;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogSnapshot;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.NodeState;
+import io.tidemark.protocol.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+
+/** Nodes that join, drain, die for good or return from old copies, and the forced recovery. */
+final class OperationFaults {
+  /** The last one has no storage. With one node dead and one drained, three are left. */
+  static final int NODES = 6;
+
+  static final int FIRST_NODES = 4;
+
+  static final List<String> COVERAGE =
+      List.of(
+          "fault-join",
+          "fault-drain",
+          "fault-die-for-good",
+          "fault-forced-recovery",
+          "old-copy-noticed",
+          "generation-learned",
+          "voter-healed");
+
+  private final Simulation sim;
+  private Node drained;
+  private boolean isRecovered;
+
+  OperationFaults(Simulation sim) {
+    this.sim = sim;
+  }
+
+  RegisterBroker withMode(RegisterBroker registration) {
+    return sim.profile == Profile.OPERATIONS && registration.brokerId() == NODES
+        ? BrokerFixtures.withoutStorage(registration)
+        : registration;
+  }
+
+  /** Returns whether the fault could strike. */
+  boolean inject(Fault.Kind kind, SeededRandom salt) {
+    Node node = sim.node(1 + salt.below(NODES - 1));
+    return switch (kind) {
+      case JOIN -> join(sim.node(FIRST_NODES + 1 + salt.below(NODES - FIRST_NODES)));
+      case DRAIN -> drain(node, salt);
+      case DIE_FOR_GOOD -> die(node, salt);
+      case RETURN_FROM_OLD_COPY -> copyDisk(node, salt);
+      case FORCED_RECOVERY -> recover(node, salt);
+      default -> throw new IllegalArgumentException(kind.toString());
+    };
+  }
+
+  private static boolean join(Node node) {
+    if (node.hasJoined) {
+      return false;
+    }
+    node.hasJoined = true;
+    node.start();
+    return true;
+  }
+
+  private boolean drain(Node node, SeededRandom salt) {
+    drained = drained == null ? node : drained;
+    sim.clients.askController(
+        salt.happens(0.8)
+            ? new ControllerRequest.DrainBroker(drained.id)
+            : new ControllerRequest.ActivateBroker(drained.id),
+        answer -> {});
+    return true;
+  }
+
+  private boolean die(Node node, SeededRandom salt) {
+    if (!node.isUp()
+        || sim.nodes().stream().anyMatch(it -> it.isDead)
+        || !sim.faults.voters().mayWipe(node)) {
+      return false;
+    }
+    sim.faults.crash(node, true, salt);
+    node.wipe();
+    node.isDead = true;
+    return true;
+  }
+
+  private boolean copyDisk(Node node, SeededRandom salt) {
+    if (!node.isUp() || node.isOldCopy) {
+      return false;
+    }
+    restoreLater(
+        node,
+        node.directory(),
+        node.generation,
+        node.metadata().state().endOffset(),
+        node.copyDisk(),
+        salt);
+    return true;
+  }
+
+  /** Waits until all other nodes have seen the disk later: no protocol can notice a copy before. */
+  private void restoreLater(
+      Node node, UUID directory, long generation, long end, Runnable restore, SeededRandom salt) {
+    sim.scheduler.add(
+        sim.now + 50 * MS,
+        Scheduler.Kind.FAULT,
+        node.id,
+        "an old copy is restored",
+        () -> {
+          if (sim.faults.isHealed()
+              || !node.hasVoteOf(directory)
+              || node.generation != generation) {
+            return;
+          }
+          boolean isSeen =
+              sim.nodes().stream()
+                  .filter(it -> it != node && it.hasJoined && !it.isDead)
+                  .allMatch(
+                      it ->
+                          it.generation == generation
+                              && it.isUp()
+                              && !it.isOldCopy
+                              && sim.invariants
+                                      .imageAt(it.quorum(), it.metadata().state().highWatermark())
+                                      .nodes()
+                                      .seenOffset(directory)
+                                  > end);
+          if (!isSeen || !node.isUp() || !sim.faults.voters().mayWipe(node)) {
+            restoreLater(node, directory, generation, end, restore, salt);
+            return;
+          }
+          // Often the others stop, too, so that the copy may be needed for a majority.
+          for (Node each : salt.happens(0.5) ? sim.nodes() : List.of(node)) {
+            sim.faults.crash(each, false, salt);
+            sim.faults.restartAfter(each, salt.below(400 * MS));
+          }
+          restore.run();
+        });
+  }
+
+  /** All nodes stop, some lose their disks, and the others return as they were. */
+  private boolean recover(Node survivor, SeededRandom salt) {
+    MetadataImage image = imageOf(survivor.metadata());
+    boolean isUsable =
+        image.brokers().containsKey(survivor.id)
+            && !survivor.hasLost()
+            // The clients cannot do without their topics.
+            && image
+                .topicsById()
+                .keySet()
+                .containsAll(sim.invariants.image().topicsById().keySet());
+    // A single voter is a quorum without asking anybody.
+    boolean isAnyAlone =
+        sim.nodes().stream()
+            .anyMatch(
+                it ->
+                    it.metadata().state().voters().size() == 1
+                        || it.metadata().stateWithInFlight().voters().size() == 1);
+    if (isRecovered
+        || isAnyAlone
+        || !isUsable
+        || sim.node(1).metadata().state().voters().isEmpty()) {
+      return false;
+    }
+    isRecovered = true;
+    for (Node node : sim.nodes()) {
+      sim.faults.crash(node, false, salt);
+      if (node != survivor && node.id > 1 && salt.happens(0.3)) {
+        node.wipe();
+      }
+      sim.faults.restartAfter(node, salt.below(300 * MS));
+    }
+    SimulatedLog log = survivor.metadata();
+    image = imageOf(log);
+    Voter voter =
+        new Voter(survivor.id, survivor.directory(), ClusterTopology.address(survivor.id));
+    LogSnapshot snapshot = ForcedRecovery.snapshot(log.state(), image, voter);
+    MetadataImage recovered = MetadataSnapshot.load(snapshot.content(), snapshot.endOffset());
+    for (PartitionId id : image.partitions().keySet()) {
+      PartitionState state = sim.rules.afterRecovery(image.partition(id), recovered.partition(id));
+      recovered =
+          recovered.apply(recovered.nextOffset(), new MetadataRecord.PartitionChanged(id, state));
+    }
+    ByteBuffer content = MetadataSnapshot.of(recovered);
+    survivor.generation = ForcedRecovery.nextGeneration(survivor.generation, 0);
+    log.begin(
+        new LogEvent.SnapshotInstalled(
+            new LogSnapshot(snapshot.endOffset(), snapshot.epoch(), snapshot.voters(), content)));
+    log.complete();
+    log.flush();
+    sim.invariants.recovered(log, MetadataSnapshot.load(content, snapshot.endOffset()));
+    return true;
+  }
+
+  private MetadataImage imageOf(SimulatedLog log) {
+    LogSnapshot snapshot = log.state().snapshot();
+    MetadataImage image =
+        snapshot.endOffset() == 0
+            ? MetadataImage.EMPTY
+            : MetadataSnapshot.load(snapshot.content(), snapshot.endOffset());
+    for (SimulatedBatch batch : log.batches()) {
+      image = batch.base() == image.nextOffset() ? sim.metadata.apply(image, batch.batch()) : image;
+    }
+    return image;
+  }
+
+  /**
+   * Old voters that reach only each other do form a quorum, and nothing can prevent that. So they
+   * reach each other only after both have heard from the new generation.
+   */
+  boolean keepsApart(Node one, Node other) {
+    return isRecovered
+        && one.generation == 0
+        && other.generation == 0
+        && !(one.hasHeardOfRecovery && other.hasHeardOfRecovery);
+  }
+
+  /** What the controller has not healed yet; null for nothing. */
+  String missing() {
+    MetadataImage image = sim.invariants.image();
+    IntPredicate stays =
+        id -> !sim.node(id).isDead && image.nodes().of(id).mode() == NodeState.Mode.ACTIVE;
+    for (PartitionState state : image.partitions().values()) {
+      if (state.leader() != PartitionState.NO_LEADER
+          && !state.replicas().stream().allMatch(stays::test)) {
+        return "a replica has not moved: " + state;
+      }
+    }
+    Node any = sim.nodes().stream().filter(Node::isUp).findFirst().orElseThrow();
+    List<Voter> voters = any.quorum().core().voters();
+    boolean hasSuccessor =
+        sim.nodes().stream()
+            .anyMatch(
+                node -> stays.test(node.id) && voters.stream().noneMatch(it -> it.id() == node.id));
+    for (Voter voter : voters) {
+      boolean isBroken =
+          stays.test(voter.id())
+              ? !sim.node(voter.id()).hasVoteOf(voter.directoryId())
+              : hasSuccessor && image.brokers().containsKey(voter.id());
+      if (isBroken) {
+        return "voter " + voter + " is not replaced";
+      }
+    }
+    boolean isOwed =
+        sim.nodes().stream()
+            .anyMatch(
+                it ->
+                    stays.test(it.id) && image.nodes().of(it.id).takesVoteOf() != NodeState.NOBODY);
+    return isOwed || !Planner.plan(image).moves().isEmpty() ? "not healed: " + image.nodes() : null;
+  }
+}

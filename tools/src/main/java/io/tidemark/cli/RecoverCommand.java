@@ -1,0 +1,112 @@
+package io.tidemark.cli;
+
+import io.tidemark.cluster.internal.ReplicaShards;
+import io.tidemark.controller.ForcedRecovery;
+import io.tidemark.journal.directory.StorageDirectory;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+
+/** Runs a {@link ForcedRecovery} on the directory of a stopped node. */
+@CommandLine.Command(
+    name = "recover",
+    mixinStandardHelpOptions = true,
+    version = Version.TEXT,
+    description = {
+      "Makes a stopped node the only voter, when most voters are lost for good.",
+      "",
+      "Without --force, it only shows what it would do, and what may be lost. Run it so on each"
+          + " node that is left. Then run it with --force on ONE node: that with the highest epoch,"
+          + " and then the highest offset.",
+      "",
+      "Afterwards, start all nodes. Empty nodes may replace the lost ones."
+    })
+final class RecoverCommand implements Callable<Integer> {
+  private static final int MAX_NAMES = 20;
+
+  @CommandLine.Mixin private StoppedNode node;
+
+  @CommandLine.Option(
+      names = "--force",
+      description = "Changes the directory. This cannot be undone.")
+  private boolean force;
+
+  @Override
+  public Integer call() throws Exception {
+    try (StoredQuorumLog log = node.openQuorumLog()) {
+      LogState state = log.state();
+      MetadataImage image = log.image();
+      StorageDirectory directory = log.storage().directory();
+      int id = directory.identity().brokerId().orElseThrow();
+      Broker self = image.brokers().get(id);
+      node.check(self != null, "its node has no metadata of a cluster yet; choose another node");
+
+      System.out.println(
+          "Node %d has the metadata up to epoch %d, offset %d. Its voters are %s."
+              .formatted(
+                  id,
+                  state.lastEpoch(),
+                  state.endOffset(),
+                  state.voters().stream().map(Voter::id).toList()));
+      describeRisks(id, image, log.storage().persistenceIds());
+      if (!force) {
+        System.out.println(
+            "Nothing was changed. With --force, node %d becomes the only voter.".formatted(id));
+        return 0;
+      }
+      long generation =
+          ForcedRecovery.nextGeneration(
+              directory.identity().generation(), Instant.now().getEpochSecond());
+      // First, because the new epochs must never appear in the old generation.
+      directory.recordGeneration(generation);
+      Voter survivor = new Voter(id, directory.directoryId(), self.address());
+      log.write(new LogEvent.SnapshotInstalled(ForcedRecovery.snapshot(state, image, survivor)));
+      System.out.println(
+          "Node %d is the only voter of generation %d. Start it, and then all other nodes."
+              .formatted(id, generation));
+    }
+    return 0;
+  }
+
+  private static void describeRisks(int id, MetadataImage image, List<String> logs) {
+    System.out.println("Later changes of topics, ACLs and settings are lost, if there were any.");
+    System.out.println("Each partition continues with the longest log that its replicas report.");
+    List<String> whole = new ArrayList<>();
+    List<String> behind = new ArrayList<>();
+    List<String> elsewhere = new ArrayList<>();
+    image
+        .partitions()
+        .forEach(
+            (partition, state) -> {
+              boolean isComplete = state.isr().contains(id) || state.elr().contains(id);
+              List<String> incomplete = state.replicas().contains(id) ? behind : elsewhere;
+              (isComplete ? whole : incomplete)
+                  .add(image.nameOf(partition) + " on nodes " + state.replicas());
+            });
+    System.out.println(
+        "Partitions that were in sync here, as far as this node knows: " + whole.size());
+    list("Partitions that were not in sync here, and may lose their last records", behind);
+    list("Partitions without a replica here, which are lost if their nodes are", elsewhere);
+    list(
+        "Logs of unknown topics, which stay on the disk",
+        ReplicaShards.storedOn(id, logs).stream()
+            .filter(it -> !image.topicsById().containsKey(it.topicId()) && !image.isDeleted(it))
+            .map(image::nameOf)
+            .toList());
+  }
+
+  private static void list(String title, List<String> names) {
+    System.out.println(title + ": " + names.size());
+    names.stream().sorted().limit(MAX_NAMES).forEach(name -> System.out.println("  " + name));
+    if (names.size() > MAX_NAMES) {
+      System.out.println("  and %d more".formatted(names.size() - MAX_NAMES));
+    }
+  }
+}

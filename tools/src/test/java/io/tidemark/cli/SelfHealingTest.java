@@ -1,0 +1,236 @@
+package io.tidemark.cli;
+
+import static io.tidemark.cluster.NumberedRecords.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cli.local.Directories;
+import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.cluster.LocalCluster;
+import io.tidemark.cluster.NumberedRecords;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.common.QuorumDescription;
+import io.tidemark.journal.Storage;
+import io.tidemark.journal.directory.DirectoryIdentity;
+import io.tidemark.management.ReadyCheck;
+import io.tidemark.management.status.ClusterHealth;
+import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.management.watch.NodeReporter;
+import io.tidemark.metadata.MetadataImage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The sequences of an operator's years, with real nodes in this JVM. */
+@Tag("long")
+class SelfHealingTest {
+  private static final String TOPIC = "orders";
+
+  @TempDir private Path dir;
+  private LocalCluster cluster;
+  private NumberedRecords records;
+
+  private void start(int partitions, Map<String, ?> settings) {
+    Map<String, Object> all = new HashMap<>(settings);
+    all.put("tidemark.healing.max-disk-usage", 100);
+    cluster = new LocalCluster(dir, all);
+    records = cluster.createTopic(TOPIC, partitions);
+    await(records.write(100));
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  /** Waits as a rollout does. */
+  private void awaitReady(int... ids) {
+    for (int id : ids) {
+      NodeReporter.get(cluster.node(id));
+    }
+    for (int id : ids) {
+      ReadyCheck check = new ReadyCheck(cluster.node(id).classicSystem());
+      cluster.awaitAssert(() -> assertTrue(await(check.get()), "node " + id + " is not ready"));
+    }
+  }
+
+  private MetadataImage imageOn(int id) {
+    return Node.of(cluster.node(id)).broker().image();
+  }
+
+  private void awaitStatus(int id, String... parts) {
+    cluster.awaitAssert(
+        () -> {
+          String text =
+              StatusText.of(await(ClusterWatch.get(cluster.node(id)).snapshot()).status());
+          assertTrue(Stream.of(parts).allMatch(text::contains), text);
+        });
+  }
+
+  private void assertVoters(Integer... ids) {
+    List<QuorumDescription.Replica> voters =
+        await(cluster.client().admin().describeQuorum()).voters();
+    assertEquals(List.of(ids), voters.stream().map(QuorumDescription.Replica::brokerId).toList());
+    for (QuorumDescription.Replica voter : voters) {
+      assertEquals(
+          Storage.get(cluster.node(voter.brokerId())).directory().directoryId(),
+          voter.directoryId());
+    }
+  }
+
+  /** The node ends its actor system, and a supervisor starts it again. */
+  private void awaitRenewal(int id) {
+    await(cluster.node(id).getWhenTerminated());
+    cluster.start(id);
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+  }
+
+  @Test
+  void each_node_is_replaced_by_an_empty_one_under_load_and_only_readiness_is_awaited()
+      throws IOException {
+    start(6, Map.of());
+
+    try (SteadyLoad load = new SteadyLoad(records)) {
+      for (int id = 3; id >= 1; id--) {
+        cluster.stop(id);
+        Directories.delete(cluster.directoryOf(id));
+        cluster.start(id);
+        awaitReady(id);
+        assertVoters(1, 2, 3);
+        load.report("replacing node " + id);
+      }
+    }
+
+    records.assertAllThere();
+  }
+
+  @Test
+  void an_old_copy_of_a_directory_forms_no_majority_and_counts_as_empty() throws IOException {
+    start(3, Map.of());
+    cluster.stop(2);
+    copy(cluster.directoryOf(2), dir.resolve("yesterday"));
+    cluster.start(2);
+    awaitReady(2);
+    await(records.write(300));
+    cluster.stop(3);
+    NumberedRecords later = cluster.records("later", 1);
+    await(cluster.client().createTopic("later", 1, 3, Map.of()));
+    await(later.write(100));
+    cluster.crashAll();
+    Directories.delete(cluster.directoryOf(2));
+    Files.move(dir.resolve("yesterday"), cluster.directoryOf(2));
+
+    cluster.start(3);
+    cluster.start(2);
+    awaitRenewal(2);
+    assertFalse(Node.of(cluster.node(3)).isReady());
+    cluster.start(1);
+    awaitReady(1, 2, 3);
+
+    assertVoters(1, 2, 3);
+    records.assertAllThere();
+    later.assertAllThere();
+  }
+
+  @Test
+  void three_nodes_become_five_and_then_the_first_two_are_drained_and_stopped() {
+    start(
+        20,
+        Map.of(
+            "tidemark.healing.balance-after",
+            "1 s",
+            "tidemark.controller.leader-balance-interval",
+            "1 s"));
+    TidemarkAdmin admin = cluster.client().admin();
+
+    try (SteadyLoad load = new SteadyLoad(records)) {
+      await(admin.pauseMoves());
+      cluster.start(4);
+      cluster.start(5);
+      Path temporary = Storage.get(cluster.startWithoutStorage(6)).directory().path();
+      awaitReady(1, 2, 3, 4, 5, 6);
+      awaitStatus(6, "24 moves wait, because moves are paused", "(no storage)");
+      load.report("while nodes start");
+      int started = load.count();
+      cluster.awaitAssert(() -> assertTrue(load.count() > started + 200));
+      load.report("before the moves");
+
+      await(admin.resumeMoves());
+      cluster.awaitAssert(
+          () -> {
+            for (int id = 1; id <= 5; id++) {
+              assertEquals(12, ClusterHealth.replicasOn(id, imageOn(3)));
+              assertEquals(4, ClusterHealth.ledBy(id, imageOn(3)));
+            }
+          });
+      load.report("during the balance");
+
+      await(admin.drainBroker(1));
+      await(admin.drainBroker(2));
+      awaitStatus(3, "Node 1 is drained", "Node 2 is drained");
+      load.report("during the drains");
+      Tidemark withoutStorage = Tidemark.get(cluster.node(6));
+      await(withoutStorage.client().createTopic("later", 6, 3, Map.of()));
+      IntStream.of(1, 2).forEach(cluster::stop);
+      assertEquals(List.of(), imageOn(3).partitionsOn(withoutStorage.brokerId()));
+      cluster.stop(6);
+      cluster.awaitAssert(
+          () -> assertFalse(imageOn(3).brokers().containsKey(withoutStorage.brokerId())));
+      assertFalse(Files.exists(temporary));
+      awaitStatus(3, "All 26 partitions are in sync on 3 nodes" + System.lineSeparator());
+    }
+
+    cluster.crashAll();
+    IntStream.of(3, 4, 5).forEach(cluster::start);
+    awaitReady(3, 4, 5);
+    assertVoters(3, 4, 5);
+    records.assertAllThere();
+  }
+
+  @Test
+  void the_last_voter_is_recovered_and_the_old_voters_form_no_second_quorum() throws IOException {
+    start(3, Map.of());
+    cluster.crashAll();
+    for (int id : List.of(1, 2)) {
+      Files.move(cluster.directoryOf(id), dir.resolve("lost-" + id));
+    }
+
+    assertEquals(
+        0, Main.execute("quorum", "recover", "--force", cluster.directoryOf(3).toString()));
+    IntStream.of(3, 1, 2).forEach(cluster::start);
+    awaitReady(1, 2, 3);
+    records.assertAllThere();
+    await(records.write(100));
+    cluster.awaitAssert(() -> assertVoters(1, 2, 3));
+
+    cluster.awaitWhole(TOPIC);
+    for (int id : List.of(1, 2)) {
+      cluster.crash(id);
+      Files.move(cluster.directoryOf(id), dir.resolve("new-" + id));
+      Files.move(dir.resolve("lost-" + id), cluster.directoryOf(id));
+    }
+    IntStream.of(1, 2).forEach(cluster::start);
+    for (int id : List.of(1, 2)) {
+      await(cluster.node(id).getWhenTerminated());
+      assertTrue(DirectoryIdentity.read(cluster.directoryOf(id)).generation() > 0);
+    }
+  }
+}
