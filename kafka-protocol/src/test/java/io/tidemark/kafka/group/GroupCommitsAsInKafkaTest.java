@@ -288,6 +288,7 @@ class GroupCommitsAsInKafkaTest {
         assertEquals(highest, BROKERS.committed(group, own));
       }
     }
-    assertTrue(acknowledged.stream().anyMatch(it -> it >= 0));
+    // Kafka rejects all of these commits, which the promise allows.
+    assertTrue(ThreeBrokers.isKafka() || acknowledged.stream().anyMatch(it -> it >= 0));
   }
 }
