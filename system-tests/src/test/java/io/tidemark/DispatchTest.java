@@ -48,7 +48,7 @@ class DispatchTest {
           new Exemption(
               "ClientRequests BrokerMessage",
               "refused: only nodes send the others",
-              "FetchRange FindReplica Local RangeFetched"),
+              "FetchRange Local RangeFetched"),
           new Exemption("ClusterJoin Decision", "it waits", "Wait"),
           new Exemption(
               "ControllerReplica QuorumEffect",
@@ -57,7 +57,7 @@ class DispatchTest {
           new Exemption(
               "ControllerReplica ReplicaEffect",
               "refused: a quorum does not want them",
-              "CheckCompaction CheckRetention Clean FindAndAnswer ForgetPeer Forward ProposeIsr Verify"
+              "CheckCompaction CheckRetention Clean FindAndAnswer Forward ProposeIsr Verify"
                   + " WalkAndAnswer"),
           new Exemption(
               "DirectoryGate Verdict",
@@ -111,7 +111,7 @@ class DispatchTest {
           new Exemption(
               "QuorumRequests ControllerRequest",
               "the controller decides the others",
-              "AlterAcls AlterPartition AlterPartitionReassignment AlterTopicConfigs"
+              "AlterAcls AlterPartition AlterPartitions AlterPartitionReassignment AlterTopicConfigs"
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas"
@@ -125,7 +125,7 @@ class DispatchTest {
           new Exemption(
               "ReaderActor Command",
               "they are no calls; each has its own handler",
-              "Answered Close Described Located Tick"),
+              "Answered Close Described Tick"),
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
@@ -156,7 +156,7 @@ class DispatchTest {
           new Exemption(
               "Transactor TransactionEffect",
               "refused: it gets only results",
-              "AskCoordinator AskGroup AskTopic ForgetReplica"));
+              "AskCoordinator AskGroup AskTopic"));
 
   private final JavaClasses classes =
       new ClassFileImporter()

@@ -7,9 +7,7 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import io.tidemark.channel.DataChannels;
 import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.ReplicaRefs;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.CompactResponse;
@@ -42,9 +40,10 @@ final class CompactionCall extends AbstractBehavior<Object> {
   private final Duration timeout;
   private final CompletableFuture<CompactionResult.Replica> result;
   private final ActorRef<Object> self;
-  private final ReplicaRefs replicas;
+
   private final long origin = System.nanoTime();
   private String obstacle = "its broker does not answer";
+  private @Nullable String address;
   private long readyAt;
   private long sendAt;
   private boolean isRefused;
@@ -61,7 +60,6 @@ final class CompactionCall extends AbstractBehavior<Object> {
     this.timeout = timeout;
     this.result = result;
     this.self = context.getSelf();
-    this.replicas = new ReplicaRefs(nodes, DataChannels.get(context.getSystem()), self.narrow());
   }
 
   static Behavior<Object> create(
@@ -82,7 +80,6 @@ final class CompactionCall extends AbstractBehavior<Object> {
         .onMessage(Tick.class, tick -> onTick())
         .onMessage(TopicDescribed.class, this::onTopic)
         .onMessage(ReplicaMessage.Described.class, this::onReplica)
-        .onMessage(ReplicaMessage.Located.class, this::onLocated)
         .onMessage(ReplicaMessage.Reply.class, it -> onAnswer((CompactResponse) it.response()))
         .onSignal(PostStop.class, it -> fail(ErrorCode.REQUEST_TIMED_OUT, "the client has ended"))
         .build();
@@ -95,13 +92,13 @@ final class CompactionCall extends AbstractBehavior<Object> {
     if (now() - readyAt > timeout.toNanos()) {
       return skip(obstacle);
     }
-    replicas.findWaiting();
+
     nodes.describeShared(target.topic(), self.narrow());
     return this;
   }
 
   private Behavior<Object> onTopic(TopicDescribed topic) {
-    String address = topic.brokers().get(target.broker());
+    address = topic.brokers().get(target.broker());
     if (!target.partition().topicId().equals(topic.topicId())) {
       obstacle = "the topic was deleted";
     } else if (address == null || !topic.unfenced().contains(target.broker())) {
@@ -109,7 +106,7 @@ final class CompactionCall extends AbstractBehavior<Object> {
     } else if (!hasReplica(topic)) {
       return skip("it was moved to another broker");
     } else {
-      replicas.described(topic);
+
       nodes.tell(address, new DescribeReplica(target.partition(), self.narrow()));
     }
     return this;
@@ -140,16 +137,10 @@ final class CompactionCall extends AbstractBehavior<Object> {
   private void sendIfDue() {
     if (now() >= sendAt) {
       sendAt = 2 * now() + FIRST_RESEND_NANOS;
-      replicas.forget(target.broker(), target.partition());
-      var request = new CompactRequest(target.partition(), -1);
-      replicas.send(
-          target.broker(), target.partition(), new ReplicaMessage.Ask(0, request, self.narrow()));
-    }
-  }
 
-  private Behavior<Object> onLocated(ReplicaMessage.Located located) {
-    replicas.located(located);
-    return this;
+      var request = new CompactRequest(target.partition(), -1);
+      nodes.tellReplica(address, new ReplicaMessage.Ask(0, request, self.narrow()));
+    }
   }
 
   private Behavior<Object> onAnswer(CompactResponse answer) {

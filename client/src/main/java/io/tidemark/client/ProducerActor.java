@@ -20,7 +20,6 @@ import io.tidemark.client.core.ProducerEffect.Settled;
 import io.tidemark.client.core.QueueItem;
 import io.tidemark.client.internal.BufferMemory;
 import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.ReplicaRefs;
 import io.tidemark.client.internal.SendQueue;
 import io.tidemark.client.internal.TopicSearch;
 import io.tidemark.common.ErrorCode;
@@ -28,7 +27,6 @@ import io.tidemark.dispatch.PreciseTimer;
 import io.tidemark.protocol.ControllerRequest.InitProducerId;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
-import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
@@ -39,7 +37,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
@@ -59,8 +56,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private record IdAnswered(ControllerAnswered answer) implements Command {}
 
-  private record Located(ReplicaMessage.Located located) implements Command {}
-
   private record Produced(ReplicaMessage.Reply reply) implements Command {}
 
   private record Tick() implements Command {}
@@ -74,7 +69,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private static final Duration TICK = Duration.ofMillis(10);
 
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
-  private static final long FIND_AGAIN_NANOS = 200_000_000;
+  private static final long REPORT_NANOS = 200_000_000;
   private static final long PRODUCER_ID_TIMEOUT_NANOS = 1_000_000_000;
 
   private final String topic;
@@ -83,7 +78,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final PreciseTimer<Command> lingering;
   private final ProducerCore core;
   private final TopicSearch search;
-  private final ReplicaRefs replicas;
+
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ControllerAnswered> ids;
   private final ActorRef<ReplicaMessage.Reply> answers;
@@ -99,7 +94,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    */
   private long takenAt;
 
-  private @Nullable UUID topicId;
+  private Map<Integer, String> brokers = Map.of();
   private long nextFlush;
 
   /** Number of records passed to the core, and how many of them have a reported result. */
@@ -112,7 +107,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private long idRequest;
   private long idAskedAt = -1;
-  private long findAgainAt;
+  private long reportAt;
   private boolean ticking;
   private long lingersUntil = Long.MAX_VALUE;
 
@@ -134,11 +129,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.sends = sends;
     int firstPartition = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
     this.core = new ProducerCore(topic, setup.settings(), firstPartition);
-    this.replicas =
-        new ReplicaRefs(
-            nodes,
-            DataChannels.get(context.getSystem()),
-            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+
     this.ownMaxBatchBytes =
         DataChannels.largestMessage(context.getSystem().settings().config())
             - WireSerializer.OVERHEAD_BYTES;
@@ -174,7 +165,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         .onMessage(Lingered.class, this::onLingered)
         .onMessage(Described.class, this::onDescribed)
         .onMessage(IdAnswered.class, this::onIdAnswered)
-        .onMessage(Located.class, this::onLocated)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -218,9 +208,9 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (found.error() != ErrorCode.NONE) {
       return perform(core.denied(found.error(), TopicException.NOT_AUTHORIZED));
     }
-    replicas.described(found);
+    brokers = found.brokers();
     search.described(topic, found.topicId() != null, now());
-    topicId = found.topicId() == null ? topicId : found.topicId();
+
     int maxBatchBytes = Math.min(found.maxBatchBytes(), ownMaxBatchBytes);
     return perform(core.topicDescribed(found.topicId(), maxBatchBytes, found.partitions(), now()));
   }
@@ -240,17 +230,12 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
         : perform(core.producerIdRefused());
   }
 
-  private Behavior<Command> onLocated(Located located) {
-    replicas.located(located.located());
-    return this;
-  }
-
   private Behavior<Command> onTick(Tick tick) {
     ticking = false;
     long now = now();
-    if (now >= findAgainAt) {
-      findAgainAt = now + FIND_AGAIN_NANOS;
-      replicas.findWaiting();
+    if (now >= reportAt) {
+      reportAt = now + REPORT_NANOS;
+
       search
           .errorsToReport(now)
           .forEach(it -> getContext().getLog().warn("Records wait for {}", it));
@@ -301,9 +286,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private void perform(ProducerEffect effect) {
     if (effect instanceof ProducerEffect.SendBatch send) {
-      replicas.send(
-          send.leaderId(),
-          send.request().partition(),
+      nodes.tellReplica(
+          brokers.get(send.leaderId()),
           new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
     } else if (effect instanceof ProducerEffect.Succeeded success) {
       tell(
@@ -324,8 +308,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       nodes.describe(topic, descriptions);
     } else if (effect instanceof ProducerEffect.AskProducerId) {
       askProducerId();
-    } else if (effect instanceof ProducerEffect.ForgetReplica forget) {
-      replicas.forget(forget.brokerId(), new PartitionId(topicId, forget.partition()));
+
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
       requireNonNull(flushes.remove(flushed.token())).complete(null);
     } else {

@@ -11,11 +11,9 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.ReaderCore;
 import io.tidemark.client.core.ReaderEffect;
 import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.ReplicaRefs;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
@@ -28,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -68,8 +67,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private record Described(TopicDescribed topic) implements Command {}
 
-  private record Located(ReplicaMessage.Located located) implements Command {}
-
   private record Answered(ReplicaMessage.Reply reply) implements Command {}
 
   private record Tick() implements Command {}
@@ -90,10 +87,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final ClusterNodes nodes;
   private final TimerScheduler<Command> timers;
   private final ReaderCore core;
-  private final ReplicaRefs replicas;
+
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ReplicaMessage.Reply> answers;
   private final long origin = System.nanoTime();
+  private Map<Integer, String> brokers = Map.of();
 
   /** The core is working on the first one. */
   private final Deque<Waiting> calls = new ArrayDeque<>();
@@ -123,11 +121,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     this.timers = timers;
     this.core = new ReaderCore(partition, setup.source().onlyBroker(), setup.source().rack());
     core.setIsolation(setup.source().isolation());
-    this.replicas =
-        new ReplicaRefs(
-            nodes,
-            DataChannels.get(context.getSystem()),
-            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.answers = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
   }
@@ -170,7 +164,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         .onMessage(Call.class, this::onCall)
         .onMessage(Answered.class, this::onAnswered)
         .onMessage(Described.class, this::onDescribed)
-        .onMessage(Located.class, this::onLocated)
         .onMessage(Tick.class, this::onTick)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
@@ -224,7 +217,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       }
       return this;
     }
-    replicas.described(found);
+    brokers = found.brokers();
     if (found.partitions().size() <= partition
         || (onlyTopic != null && !onlyTopic.equals(found.topicId()))) {
       return perform(core.described(null, null, now()));
@@ -240,15 +233,10 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     return perform(core.described(topicId, state, now()));
   }
 
-  private Behavior<Command> onLocated(Located located) {
-    replicas.located(located.located());
-    return this;
-  }
-
   private Behavior<Command> onTick(Tick tick) {
     ticking = false;
     expireOverdue(now());
-    replicas.findWaiting();
+
     return perform(core.timePassed(now()));
   }
 
@@ -288,16 +276,14 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private void perform(ReaderEffect effect) {
     if (effect instanceof ReaderEffect.Send send) {
-      replicas.send(
-          send.broker(),
-          send.request().partition(),
+      nodes.tellReplica(
+          brokers.get(send.broker()),
           new ReplicaMessage.Ask(send.requestId(), send.request(), answers));
     } else if (effect instanceof ReaderEffect.AskTopic ask && ask.routine()) {
       nodes.describeShared(topic, descriptions);
     } else if (effect instanceof ReaderEffect.AskTopic) {
       nodes.describe(topic, descriptions);
-    } else if (effect instanceof ReaderEffect.ForgetReplica forget) {
-      replicas.forget(forget.broker(), new PartitionId(topicId, partition));
+
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
       readFrom = topicId;
       recreated = false;

@@ -11,13 +11,10 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.TransactionCore;
 import io.tidemark.client.core.TransactionEffect;
 import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.ReplicaRefs;
 import io.tidemark.protocol.Response;
-import io.tidemark.protocol.TopicName;
 import io.tidemark.protocol.TransactionRequest;
 import io.tidemark.protocol.TransactionalProducer;
 import io.tidemark.wire.BrokerMessage;
@@ -47,8 +44,6 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
 
   private record Described(TopicDescribed topic) implements Command {}
 
-  private record Located(ReplicaMessage.Located located) implements Command {}
-
   private record Answered(long requestId, Response response) implements Command {}
 
   private record Tick() implements Command {}
@@ -59,7 +54,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
   private final CompletableFuture<Void> stopped;
   private final ClusterNodes nodes;
   private final TransactionCore core;
-  private final ReplicaRefs replicas;
+
   private final ActorRef<TopicDescribed> descriptions;
   private final ActorRef<ReplicaMessage.Reply> replies;
   private final ActorRef<GroupAnswered> groupAnswers;
@@ -87,11 +82,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
             new TransactionRequest.InitProducer(
                 unknown, settings.transactionTimeoutMs(), UUID.randomUUID(), owner),
             settings.core());
-    this.replicas =
-        new ReplicaRefs(
-            nodes,
-            DataChannels.get(context.getSystem()),
-            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+
     this.descriptions = context.messageAdapter(TopicDescribed.class, Described::new);
     this.replies =
         context.messageAdapter(
@@ -118,7 +109,6 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
             Answered.class, it -> perform(core.answered(it.requestId(), it.response(), now())))
         .onMessage(Tick.class, this::onTick)
         .onMessage(Described.class, this::onDescribed)
-        .onMessage(Located.class, this::onLocated)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -131,22 +121,15 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
 
   private Behavior<Command> onTick(Tick tick) {
     ticking = false;
-    replicas.findWaiting();
+
     return perform(core.timePassed(now()));
   }
 
   private Behavior<Command> onDescribed(Described described) {
     TopicDescribed topic = described.topic();
     brokers.putAll(topic.brokers());
-    if (TopicName.TRANSACTIONS.equals(topic.topic())) {
-      replicas.described(topic);
-    }
-    return perform(core.described(topic.topic(), topic.topicId(), topic.partitions(), now()));
-  }
 
-  private Behavior<Command> onLocated(Located found) {
-    replicas.located(found.located());
-    return this;
+    return perform(core.described(topic.topic(), topic.topicId(), topic.partitions(), now()));
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
@@ -165,9 +148,8 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
 
   private void perform(TransactionEffect effect) {
     if (effect instanceof TransactionEffect.AskCoordinator ask) {
-      replicas.send(
-          ask.broker(),
-          ask.request().partition(),
+      nodes.tellReplica(
+          brokers.get(ask.broker()),
           new ReplicaMessage.Ask(ask.requestId(), ask.request(), replies));
     } else if (effect instanceof TransactionEffect.AskGroup ask) {
       nodes.tell(
@@ -175,8 +157,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
           new BrokerMessage.AskGroup(ask.requestId(), ask.request(), groupAnswers));
     } else if (effect instanceof TransactionEffect.AskTopic ask) {
       nodes.describe(ask.topic(), descriptions);
-    } else if (effect instanceof TransactionEffect.ForgetReplica forget) {
-      replicas.forget(forget.broker(), forget.partition());
+
     } else if (effect instanceof TransactionEffect.Result) {
       requireNonNull(result).complete(effect);
     } else {

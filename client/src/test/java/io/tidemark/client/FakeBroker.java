@@ -1,12 +1,12 @@
 package io.tidemark.client;
 
-import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
@@ -18,12 +18,10 @@ import io.tidemark.record.RecordBatch;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
-import io.tidemark.wire.BrokerMessage.FindReplica;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.Ask;
 import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
-import io.tidemark.wire.ReplicaMessage.Located;
 import io.tidemark.wire.ReplicaMessage.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -72,11 +70,12 @@ final class FakeBroker {
   FakeBroker(ActorSystem<?> system, int partitions) {
     this.partitions = partitions;
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
+    DataChannels.get(system)
+        .listen(system.systemActorOf(replica(), "replica", Props.empty())::tell);
     system.systemActorOf(
         Behaviors.<Void>setup(
             context -> {
-              ActorRef<ReplicaMessage> replica = context.spawn(replica(), "replica");
-              context.spawn(broker(replica), "broker");
+              context.spawn(broker(), "broker");
               return Behaviors.empty();
             }),
         "tidemark",
@@ -91,18 +90,12 @@ final class FakeBroker {
     return TidemarkClient.connectByRemoting(system, List.of(address));
   }
 
-  private Behavior<BrokerMessage> broker(ActorRef<ReplicaMessage> replica) {
+  private Behavior<BrokerMessage> broker() {
     return Behaviors.receive(BrokerMessage.class)
         .onMessage(
             DescribeTopic.class,
             asked -> {
               asked.replyTo().tell(description(asked.topic()));
-              return Behaviors.same();
-            })
-        .onMessage(
-            FindReplica.class,
-            asked -> {
-              asked.replyTo().tell(new Located(asked.partition(), ID, replica, 0));
               return Behaviors.same();
             })
         .onMessage(

@@ -1,9 +1,9 @@
 package io.tidemark.client;
 
-import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
@@ -11,11 +11,8 @@ import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
-import io.tidemark.wire.BrokerMessage.FindReplica;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
-import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.Ask;
-import io.tidemark.wire.ReplicaMessage.Located;
 import io.tidemark.wire.ReplicaMessage.Reply;
 import java.util.List;
 import java.util.Map;
@@ -42,20 +39,14 @@ final class ScriptedBroker {
 
   ScriptedBroker(ActorSystem<?> system) {
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
+    DataChannels.get(system).listen(ScriptedBroker::list);
     system.systemActorOf(
         Behaviors.<Void>setup(
             context -> {
-              ActorRef<ReplicaMessage> replica =
-                  context.spawn(
-                      Behaviors.receive(ReplicaMessage.class)
-                          .onMessage(Ask.class, ScriptedBroker::list)
-                          .onAnyMessage(message -> Behaviors.same())
-                          .build(),
-                      "replica");
               context.spawn(
                   Behaviors.<BrokerMessage>receiveMessage(
                       message -> {
-                        answer(message, replica);
+                        answer(message);
                         return Behaviors.same();
                       }),
                   "broker");
@@ -74,11 +65,10 @@ final class ScriptedBroker {
     script = newScript;
   }
 
-  private void answer(BrokerMessage message, ActorRef<ReplicaMessage> replica) {
+  private void answer(BrokerMessage message) {
     if (message instanceof DescribeTopic ask) {
       ask.replyTo().tell(description(ask.topic()));
-    } else if (message instanceof FindReplica find) {
-      find.replyTo().tell(new Located(find.partition(), ID, replica, 0));
+
     } else {
       script.accept(message);
     }
@@ -103,13 +93,12 @@ final class ScriptedBroker {
         ID);
   }
 
-  private static akka.actor.typed.Behavior<ReplicaMessage> list(Ask ask) {
+  private static void list(Ask ask) {
     if (!(ask.request() instanceof ListOffsetsRequest request)) {
-      return Behaviors.same();
+      return;
     }
     long offset = request.position() == ListOffsetsRequest.Position.EARLIEST ? 3 : 8;
     ask.replyTo()
         .tell(new Reply(ask.requestId(), ListOffsetsResponse.of(offset, new CurrentLeader(ID, 1))));
-    return Behaviors.same();
   }
 }

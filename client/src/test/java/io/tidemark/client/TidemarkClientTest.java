@@ -249,8 +249,8 @@ class TidemarkClientTest {
       }
 
       @Override
-      public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
-        return real.tellReplica(address, ask);
+      public void tellReplica(String address, ReplicaMessage.Ask ask) {
+        real.tellReplica(address, ask);
       }
     };
   }

@@ -1,35 +1,44 @@
 package io.tidemark.channel;
 
 import akka.actor.Address;
+import akka.actor.AddressFromURIString;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import akka.actor.typed.javadsl.Adapter;
+import akka.pattern.Patterns;
 import com.typesafe.config.Config;
-import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.FetchRequest;
 import io.tidemark.settings.SettingsReader;
 import io.tidemark.wire.MessageSender;
 import io.tidemark.wire.ReplicaMessage;
+import io.tidemark.wire.ReplicaMessage.Ask;
 import io.tidemark.wire.ReplicaMessage.Data;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContextExecutor;
 
 /**
  * Separate connections for the data path, in addition to the actor system's transport. A message
  * then passes through fewer threads. Other messages do not wait behind records.
  *
- * <p>A node with a broker listens. Another node connects when it has found a replica there, and
- * answers use the same connection. If there is no connection, the actor system's transport carries
- * the messages. A test transport that must see every message carries all of them.
+ * <p>A request is addressed to a node, which finds the replica by the request's partition. So a
+ * sender looks up each node once, and no replica: see {@link Route}.
+ *
+ * <p>A node with a broker listens. Another node connects when it has a request, and answers use the
+ * same connection. If there is no connection, the actor system's transport carries the messages. A
+ * test transport that must see every message carries all of them.
  *
  * <p>A received request reaches only a replica, and its answer goes only to the node at the other
  * end of the connection. A received reply reaches only an actor that has asked that node.
@@ -37,7 +46,8 @@ import org.slf4j.LoggerFactory;
 public final class DataChannels implements Extension, MessageSender {
   private static final Logger LOG = LoggerFactory.getLogger(DataChannels.class);
 
-  private static final long RETRY_NANOS = 1_000_000_000;
+  private static final DispatcherSelector DISPATCHER =
+      DispatcherSelector.fromConfig("tidemark.dispatcher");
 
   private static final class Id extends ExtensionId<DataChannels> {
     private static final Id INSTANCE = new Id();
@@ -48,19 +58,10 @@ public final class DataChannels implements Extension, MessageSender {
     }
   }
 
-  /** Decides which requests from other nodes are delivered. It must be fast. */
-  public interface Admission {
-    /**
-     * Returns whether {@code to} is this node's replica for the request, and that node may send it.
-     */
-    boolean admits(Address sender, ActorRef<?> to, ReplicaRequest<?> request);
-  }
-
-  /** The port of a node, and the earliest time for the next attempt to connect. */
-  private record Route(int port, AtomicLong retryAt) {}
-
+  private final ActorSystem<?> system;
   private final ActorRefResolver resolver;
   private final Executor blocking;
+  private final ExecutionContextExecutor background;
 
   private final Address self;
   private final int maxFrameBytes;
@@ -69,9 +70,15 @@ public final class DataChannels implements Extension, MessageSender {
   private final Connections connections;
 
   private final Map<Address, NodeConnection> open = new ConcurrentHashMap<>();
+
+  /** The brokers that were asked. Its lock keeps each route's connection equal to the open one. */
   private final Map<Address, Route> routes = new ConcurrentHashMap<>();
-  private final ReplyFilter replyFilter = new ReplyFilter();
-  private volatile Admission admission = (sender, to, request) -> false;
+
+  private final Map<String, Address> nodes = new ConcurrentHashMap<>();
+  private final ReplyFilter askers = new ReplyFilter(Duration.ofMinutes(1));
+  private final ReplyFilter parkedFollowers =
+      new ReplyFilter(Duration.ofMillis(FetchRequest.PARKED_WAIT_MS).plusMinutes(1));
+  private volatile Consumer<Ask> replicas = request -> {};
   private int port;
 
   /** Returns the instance of the actor system, and creates it at the first call. */
@@ -82,13 +89,16 @@ public final class DataChannels implements Extension, MessageSender {
   private DataChannels(ActorSystem<?> system) {
 
     Config config = system.settings().config();
+    this.system = system;
     this.resolver = ActorRefResolver.get(system);
     this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+    this.background = system.dispatchers().lookup(DISPATCHER);
     this.self = system.address();
     this.connections = self.hasGlobalScope() && isEnabled(config) ? Connections.get(system) : null;
     this.maxFrameBytes = ArterySettings.frameBytes(config);
     if (connections != null) {
-      replyFilter.expireOn(connections.dataLoop());
+      askers.expireOn(connections.dataLoop());
+      parkedFollowers.expireOn(connections.dataLoop());
     }
   }
 
@@ -124,88 +134,142 @@ public final class DataChannels implements Extension, MessageSender {
   }
 
   /**
-   * Starts to accept connections. Only nodes with replicas need this.
+   * Starts to accept requests and connections. Only nodes with replicas call it, once.
    *
+   * @param requests gets each request for this node's replicas, on a thread that it must not block
    * @throws IllegalStateException when the port cannot be opened
    */
-  public synchronized void listen(Admission requests) {
-    if (connections == null || port > 0) {
-      return;
+  public synchronized void listen(Consumer<Ask> requests) {
+    replicas = requests;
+    if (connections != null) {
+      Listener listener = connections.listen(Port.DATA);
+      listener.accept((connection, caller) -> opened(connection, RefNumbers.addressOf(caller)));
+      port = listener.number();
     }
-    admission = requests;
-    Listener listener = connections.listen(Port.DATA);
-    listener.accept((connection, caller) -> opened(connection, RefNumbers.addressOf(caller)));
-    port = listener.number();
+    system.systemActorOf(RequestReceiver.create(requests, port), RequestReceiver.NAME, DISPATCHER);
   }
 
   /** The port on which this node listens, for other nodes; 0 when it does not listen. */
-  public synchronized int port() {
+  synchronized int port() {
     return port;
   }
 
   /**
-   * Records that a replica was found. Messages to its node may use a data connection if it listens.
+   * Sends a request to the replica of its partition on a node. Like any message, it can be lost.
    *
-   * @param port the node's {@link #port()}
+   * @param address {@code host:port} of the node's actor system, which may be this one
    */
-  public void found(ActorRef<?> replica, int port) {
-    Address node = replica.path().address();
-    if (connections == null || port <= 0 || node.hasLocalScope()) {
+  public void ask(String address, Ask request) {
+    Address node = nodeAt(address);
+    if (node.equals(self)) {
+      replicas.accept(request);
       return;
     }
-    Route known = routes.get(node);
-    if (known == null || known.port() != port) {
-      routes.put(node, new Route(port, new AtomicLong(System.nanoTime())));
+    if (connections != null) {
+      boolean isParked = request.request() instanceof FetchRequest fetch && fetch.isParked();
+      (isParked ? parkedFollowers : askers).add(request.replyTo(), node);
     }
-    reconnect(node);
+    routeTo(node).ask(request);
+  }
+
+  /** Opens the connection to another node in the background, unless it is open. */
+  public void connect(String address) {
+    if (connections != null) {
+      routeTo(nodeAt(address)).prepare();
+    }
+  }
+
+  private Address nodeAt(String address) {
+    Address known = nodes.get(address);
+    return known != null
+        ? known
+        : nodes.computeIfAbsent(
+            address,
+            it -> AddressFromURIString.parse(self.protocol() + "://" + self.system() + "@" + it));
+  }
+
+  private Route routeTo(Address node) {
+    Route known = routes.get(node);
+    return known != null ? known : newRoute(node);
+  }
+
+  /** The other node may have connected first. */
+  private Route newRoute(Address node) {
+    synchronized (routes) {
+      Route route = routes.computeIfAbsent(node, it -> new Route(new NodeNetwork(it)));
+      NodeConnection connection = open.get(node);
+      if (connection != null) {
+        route.connected(connection::ask);
+      }
+      return route;
+    }
   }
 
   /**
-   * Sends a message over a data connection if there is one, and otherwise through the actor
+   * Sends a reply over a data connection if there is one. Everything else goes through the actor
    * system's transport.
    */
   @Override
   public <T> void tell(ActorRef<T> to, T message) {
-    Address node = to.path().address();
-    if (connections != null && message instanceof Data data && node.hasGlobalScope()) {
-      if (data instanceof ReplicaMessage.Ask ask) {
-        replyFilter.add(ask.replyTo(), node);
-      }
-      NodeConnection connection = open.get(node);
-      if (connection == null) {
-        reconnect(node);
-      } else if (connection.send(to, data)) {
-        return;
-      }
-    }
-    to.tell(message);
-  }
-
-  private void reconnect(Address node) {
-    Route route = routes.get(node);
-    long now = System.nanoTime();
-    if (route == null || open.containsKey(node)) {
-      return;
-    }
-    long retryAt = route.retryAt().get();
-    if (now - retryAt >= 0 && route.retryAt().compareAndSet(retryAt, now + RETRY_NANOS)) {
-      blocking.execute(() -> connect(node, route.port()));
+    NodeConnection connection = open.get(to.path().address());
+    boolean isSent =
+        connection != null
+            && message instanceof ReplicaMessage.Reply reply
+            && connection.send(to, reply);
+    if (!isSent) {
+      to.tell(message);
     }
   }
 
-  /** Blocks while the host name is resolved. */
-  private void connect(Address node, int to) {
-    try {
-      InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), to);
-      connections.connect(
-          new ConnectionTarget(Port.DATA, address, node.toString()),
-          connection -> opened(connection, node));
-    } catch (IOException | RuntimeException e) {
-      LOG.debug(
-          "no data connection to {}, port {}; Akka's transport is used instead: {}",
-          node,
-          to,
-          e.toString());
+  /** Does what the route to one node asks for. */
+  private final class NodeNetwork implements Route.Network {
+    private final Address node;
+
+    NodeNetwork(Address node) {
+      this.node = node;
+    }
+
+    @Override
+    public long now() {
+      return System.nanoTime();
+    }
+
+    /** By a selection, which reaches any incarnation of the node: see {@code BrokerActors}. */
+    @Override
+    public void lookUp(Route route) {
+      Patterns.askWithReplyTo(
+              system.classicSystem().actorSelection(node + "/system/" + RequestReceiver.NAME),
+              replyTo -> new ReplicaMessage.Locate(Adapter.toTyped(replyTo)),
+              Duration.ofNanos(Route.HOLD_NANOS))
+          .thenAcceptAsync(found -> route.located((ReplicaMessage.Located) found), background);
+    }
+
+    @Override
+    public void connect(int dataPort) {
+      blocking.execute(() -> open(dataPort));
+    }
+
+    /** Blocks while the host name is resolved. */
+    private void open(int dataPort) {
+      try {
+        InetSocketAddress address = new InetSocketAddress(node.getHost().orElseThrow(), dataPort);
+        connections.connect(
+            new ConnectionTarget(Port.DATA, address, node.toString()),
+            connection -> opened(connection, node));
+      } catch (IOException | RuntimeException e) {
+        LOG.debug(
+            "no data connection to {}, port {}; Akka's transport is used instead: {}",
+            node,
+            dataPort,
+            e.toString());
+      }
+    }
+
+    @Override
+    public void remind(Route route) {
+      system
+          .scheduler()
+          .scheduleOnce(Duration.ofNanos(Route.LOOK_UP_NANOS), route::timePassed, background);
     }
   }
 
@@ -213,21 +277,42 @@ public final class DataChannels implements Extension, MessageSender {
     RefNumbers refs = new RefNumbers(resolver, List.of(self, peer), connection::sendWithNext);
     NodeConnection toPeer =
         new NodeConnection(
-            connection, refs, maxFrameBytes, (to, message) -> deliver(peer, to, message));
+            connection,
+            refs,
+            maxFrameBytes,
+            request -> deliver(peer, request),
+            (to, reply) -> deliver(peer, to, reply));
     connection.open(connections.dataLoop(), toPeer, maxFrameBytes);
-    open.put(peer, toPeer);
-    connection.closed().thenRun(() -> open.remove(peer, toPeer));
+    synchronized (routes) {
+      open.put(peer, toPeer);
+      Route route = routes.get(peer);
+      if (route != null) {
+        route.connected(toPeer::ask);
+      }
+    }
+    // On another thread, because a route may be sending when its connection closes.
+    connection.closed().thenRunAsync(() -> closed(peer, toPeer), background);
   }
 
-  /** A dropped message leaves the connection open, because its actor may just have stopped. */
-  private void deliver(Address peer, ActorRef<Object> to, Data message) {
-    boolean isExpected =
-        message instanceof ReplicaMessage.Ask ask
-            ? ask.replyTo().path().address().equals(peer)
-                && admission.admits(peer, to, ask.request())
-            : replyFilter.contains(to, peer);
-    if (isExpected) {
-      to.tell(message);
+  private void closed(Address peer, NodeConnection connection) {
+    synchronized (routes) {
+      Route route = routes.get(peer);
+      if (open.remove(peer, connection) && route != null) {
+        route.disconnected();
+      }
+    }
+  }
+
+  private void deliver(Address peer, Ask request) {
+    if (request.replyTo().path().address().equals(peer)) {
+      replicas.accept(request);
+    }
+  }
+
+  /** A dropped reply leaves the connection open, because its actor may just have stopped. */
+  private void deliver(Address peer, ActorRef<Object> to, Data reply) {
+    if (askers.contains(to, peer) || parkedFollowers.contains(to, peer)) {
+      to.tell(reply);
     }
   }
 }

@@ -1,11 +1,13 @@
 package io.tidemark.channel;
 
 import akka.actor.typed.ActorRef;
+import io.tidemark.wire.ReplicaMessage.Ask;
 import io.tidemark.wire.ReplicaMessage.Data;
 import io.tidemark.wire.WireMessages;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * An open data connection to another node. It turns messages into frames, and frames into messages.
@@ -14,23 +16,35 @@ final class NodeConnection implements Connection.Handler {
   private final Connection connection;
   private final RefNumbers refs;
   private final int maxFrameBytes;
-  private final BiConsumer<ActorRef<Object>, Data> receiver;
+  private final Consumer<Ask> requests;
+  private final BiConsumer<ActorRef<Object>, Data> replies;
 
   /**
-   * @param receiver gets each message with the actor that it is addressed to
+   * @param replies gets each reply with the actor that it is addressed to
    */
   NodeConnection(
       Connection connection,
       RefNumbers refs,
       int maxFrameBytes,
-      BiConsumer<ActorRef<Object>, Data> receiver) {
+      Consumer<Ask> requests,
+      BiConsumer<ActorRef<Object>, Data> replies) {
     this.connection = connection;
     this.refs = refs;
     this.maxFrameBytes = maxFrameBytes;
-    this.receiver = receiver;
+    this.requests = requests;
+    this.replies = replies;
   }
 
-  /** Returns false when the message must be sent another way. */
+  /** A request names only its partition. Returns false when it must be sent another way. */
+  boolean ask(Ask request) {
+    return send(null, request);
+  }
+
+  /**
+   * Returns false when the message must be sent another way.
+   *
+   * @param to null for a request
+   */
   boolean send(ActorRef<?> to, Data message) {
     Frames.Frame frame;
     try {
@@ -38,7 +52,9 @@ final class NodeConnection implements Connection.Handler {
           Frames.of(
               WireMessages.kindOf(message),
               head -> {
-                refs.put(head, to);
+                if (to != null) {
+                  refs.put(head, to);
+                }
                 WireMessages.writeHead(message, head, refs);
               },
               WireMessages.tailOf(message));
@@ -59,8 +75,10 @@ final class NodeConnection implements Connection.Handler {
   public void received(byte kind, ByteBuffer body) {
     if (kind == Frames.REF) {
       refs.received(body);
+    } else if (WireMessages.isRequest(kind)) {
+      requests.accept((Ask) WireMessages.read(kind, body, refs));
     } else {
-      receiver.accept(refs.get(body), WireMessages.read(kind, body, refs));
+      replies.accept(refs.get(body), WireMessages.read(kind, body, refs));
     }
   }
 }

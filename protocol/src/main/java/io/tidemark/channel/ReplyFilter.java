@@ -2,6 +2,7 @@ package io.tidemark.channel;
 
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -10,13 +11,19 @@ import java.util.concurrent.ConcurrentHashMap;
  * Thread-safe.
  */
 final class ReplyFilter {
-  /** Longer than any replica takes to answer. An asker is kept for one to two such periods. */
-  private static final long PERIOD_NANOS = 60_000_000_000L;
 
   private record Asked(ActorRef<?> requester, Address node) {}
 
+  private final long periodNanos;
   private volatile Set<Asked> current = ConcurrentHashMap.newKeySet();
   private volatile Set<Asked> previous = Set.of();
+
+  /**
+   * @param period longer than a replica takes to answer. An asker is kept for one to two periods
+   */
+  ReplyFilter(Duration period) {
+    this.periodNanos = period.toNanos();
+  }
 
   void add(ActorRef<?> requester, Address node) {
     current.add(new Asked(requester, node));
@@ -31,6 +38,6 @@ final class ReplyFilter {
   void expireOn(ChannelLoop loop) {
     previous = current;
     current = ConcurrentHashMap.newKeySet();
-    loop.schedule(PERIOD_NANOS, () -> expireOn(loop));
+    loop.schedule(periodNanos, () -> expireOn(loop));
   }
 }

@@ -25,6 +25,7 @@ import java.util.UUID;
       value = ControllerRequest.CreateInternalTopic.class,
       name = "create-internal-topic"),
   @JsonSubTypes.Type(value = ControllerRequest.AlterPartition.class, name = "alter-partition"),
+  @JsonSubTypes.Type(value = ControllerRequest.AlterPartitions.class, name = "alter-partitions"),
   @JsonSubTypes.Type(
       value = ControllerRequest.AlterPartitionReassignment.class,
       name = "alter-partition-reassignment"),
@@ -236,6 +237,22 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       List<IsrMember> isr,
       boolean recovering)
       implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * The proposals of one broker's leaders. The controller decides each one by itself, and commits
+   * all changes together.
+   *
+   * @param proposals at most {@link #MAX_PROPOSALS}
+   */
+  record AlterPartitions(List<AlterPartition> proposals) implements ControllerRequest {
+    /** The request and its answer then fit into Artery's default frame. */
+    public static final int MAX_PROPOSALS = 400;
+
     @Override
     public Access access() {
       return Access.CLUSTER_ACTION;

@@ -22,6 +22,9 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerResponse.QuorumDescribed.class, name = "quorum-described"),
   @JsonSubTypes.Type(value = ControllerResponse.TopicCreated.class, name = "topic-created"),
   @JsonSubTypes.Type(value = ControllerResponse.PartitionAltered.class, name = "partition-altered"),
+  @JsonSubTypes.Type(
+      value = ControllerResponse.PartitionsAltered.class,
+      name = "partitions-altered"),
   @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
   @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed")
 })
@@ -54,6 +57,12 @@ public sealed interface ControllerResponse extends Response {
   record QuorumDescribed(ErrorCode error, QuorumDescription quorum) implements ControllerResponse {}
 
   record PartitionAltered(ErrorCode error, PartitionId partition, PartitionState state)
+      implements ControllerResponse {}
+
+  /**
+   * @param answers one for each proposal, in their order
+   */
+  record PartitionsAltered(ErrorCode error, List<ControllerResponse> answers)
       implements ControllerResponse {}
 
   record ProducerIdGiven(ErrorCode error, long producerId) implements ControllerResponse {}

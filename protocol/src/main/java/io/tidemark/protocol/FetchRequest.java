@@ -54,6 +54,9 @@ public record FetchRequest(
 
   public static final int CONSUMER = -1;
 
+  /** How long the fetch of an idle follower that is in sync waits at its leader, in ms. */
+  public static final int PARKED_WAIT_MS = 300_000;
+
   /** A request for all records, whatever their transactions. */
   public FetchRequest(
       int replicaId,
@@ -155,6 +158,11 @@ public record FetchRequest(
 
   public boolean isFromReplica() {
     return replicaId >= 0;
+  }
+
+  /** Returns whether it is an idle follower's fetch, which waits for minutes. */
+  public boolean isParked() {
+    return isFromReplica() && maxWaitMs == PARKED_WAIT_MS;
   }
 
   /** For a follower's fetch: whether readers wait at that follower. */

@@ -11,6 +11,12 @@ import io.tidemark.common.ErrorCode;
  */
 public record OffsetsForLeaderEpochRequest(PartitionId partition, int leaderEpoch, int epoch)
     implements ReplicaRequest<OffsetsForLeaderEpochResponse> {
+
+  /** From a leader to its follower. It asks about no epoch, and ends the wait of a parked fetch. */
+  public static OffsetsForLeaderEpochRequest wakeUp(PartitionId partition, int leaderEpoch) {
+    return new OffsetsForLeaderEpochRequest(partition, leaderEpoch, -1);
+  }
+
   @Override
   public Access access(String topic) {
     return Access.topic(Operation.DESCRIBE, topic);

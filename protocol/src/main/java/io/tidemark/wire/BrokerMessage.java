@@ -78,11 +78,6 @@ public sealed interface BrokerMessage {
     public static final int MAX_TOPICS = 1_000;
   }
 
-  /** Finds a replica through sharding; the replica answers to {@code replyTo}. */
-  @ControlMessage.Name("find-replica")
-  record FindReplica(PartitionId partition, int brokerId, ActorRef<ReplicaMessage.Located> replyTo)
-      implements BrokerMessage, ControlMessage {}
-
   /** Requests the state of one of this broker's replicas. */
   @ControlMessage.Name("describe-replica")
   record DescribeReplica(PartitionId partition, ActorRef<ReplicaMessage.Described> replyTo)

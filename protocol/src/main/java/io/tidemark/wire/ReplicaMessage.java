@@ -29,18 +29,16 @@ public sealed interface ReplicaMessage {
   /** The answer to an {@link Ask}. */
   record Reply(long requestId, ReplicaResponse response) implements Data {}
 
-  /**
-   * Asks for a replica's ref. It goes through sharding once; later messages use the ref directly.
-   */
+  /** Asks a node how requests reach its replicas. One answer serves all of them. */
   @ControlMessage.Name("replica-locate")
   record Locate(ActorRef<Located> replyTo) implements ReplicaMessage, ControlMessage {}
 
   /**
-   * @param dataPort the port for data connections on its node; 0 for none
+   * @param replicas passes each {@link Ask} on to the node's replica of its partition
+   * @param dataPort the node's port for data connections; 0 for none
    */
   @ControlMessage.Name("replica-located")
-  record Located(
-      PartitionId partition, int brokerId, ActorRef<ReplicaMessage> replica, int dataPort)
+  record Located(ActorRef<ReplicaMessage> replicas, int dataPort)
       implements ReplicaMessage, ControlMessage {}
 
   @ControlMessage.Name("replica-describe")

@@ -37,6 +37,11 @@ public final class WireMessages {
     return WireCodec.of(bodyOf(message)).kind();
   }
 
+  /** Returns whether a message with this letter is an {@link Ask}. */
+  public static boolean isRequest(byte kind) {
+    return WireCodec.ofKind(kind).isRequest();
+  }
+
   private static Object bodyOf(Data message) {
     if (message instanceof Ask ask) {
       return ask.request();

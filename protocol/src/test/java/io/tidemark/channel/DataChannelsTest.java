@@ -9,6 +9,7 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -34,10 +35,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -46,7 +49,7 @@ import org.junit.jupiter.api.Test;
  */
 class DataChannelsTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 3);
-  private static final DataChannels.Admission ALL = (sender, to, request) -> true;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final String REMOTE =
@@ -70,19 +73,27 @@ class DataChannelsTest {
 
   private static ActorTestKit other;
 
+  /** What {@link #answering} does with a request. */
+  private static volatile Consumer<Ask> replica;
+
   @BeforeAll
   static void start() {
-    requesting = start("asking", NO_OTHER_WAY + REMOTE.formatted(0));
-    answering = start("answering", NO_OTHER_WAY + REMOTE.formatted(0));
-    one = start("one", REMOTE.formatted(0));
-    other = start("other", REMOTE.formatted(0));
-    DataChannels.get(answering.system()).listen(ALL);
-    DataChannels.get(other.system()).listen(ALL);
+    requesting = start(NO_OTHER_WAY + REMOTE.formatted(0));
+    answering = start(NO_OTHER_WAY + REMOTE.formatted(0));
+    one = start(REMOTE.formatted(0));
+    other = start(REMOTE.formatted(0));
+    DataChannels.get(answering.system()).listen(request -> replica.accept(request));
+    DataChannels.get(other.system()).listen(echo(other));
   }
 
-  private static ActorTestKit start(String name, String settings) {
+  @BeforeEach
+  void echoes() {
+    replica = echo(answering);
+  }
+
+  private static ActorTestKit start(String settings) {
     Config config = ConfigFactory.parseString(settings).withFallback(ConfigFactory.load());
-    return ActorTestKit.create(name, config);
+    return ActorTestKit.create("nodes", config);
   }
 
   @AfterAll
@@ -91,20 +102,19 @@ class DataChannelsTest {
   }
 
   /** Answers with the request's records. */
-  private static ActorRef<ReplicaMessage> echo(ActorTestKit kit) {
-    DataChannels channels = DataChannels.get(kit.system());
-    return kit.spawn(
-        Behaviors.<ReplicaMessage>receive(
-            (context, message) -> {
-              Ask produce = (Ask) message;
-              channels.tell(
-                  produce.replyTo().<Object>unsafeUpcast(),
-                  new Reply(
-                      produce.requestId(),
-                      FetchResponse.of(0, 0, 1, 1)
-                          .withRecords(((ProduceRequest) produce.request()).batches())));
-              return Behaviors.same();
-            }));
+  private static Consumer<Ask> echo(ActorTestKit kit) {
+    return produce ->
+        DataChannels.get(kit.system())
+            .tell(
+                produce.replyTo(),
+                new Reply(
+                    produce.requestId(),
+                    FetchResponse.of(0, 0, 1, 1)
+                        .withRecords(((ProduceRequest) produce.request()).batches())));
+  }
+
+  private static String addressOf(ActorTestKit node) {
+    return "127.0.0.1:" + node.system().address().getPort().orElseThrow();
   }
 
   private <T> ActorRef<T> seenFrom(ActorTestKit other, ActorTestKit owner, ActorRef<T> ref) {
@@ -120,8 +130,8 @@ class DataChannelsTest {
   }
 
   /** Sends until one comes through: the connection has to be made first. */
-  private void awaitAnswer(
-      DataChannels channels, ActorRef<ReplicaMessage> replica, TestProbe<Reply> probe) {
+  private void awaitAnswer(DataChannels channels, ActorTestKit node) {
+    TestProbe<Reply> probe = (node == other ? one : requesting).createTestProbe();
     Awaitility.await("an answer")
         .pollInSameThread()
         .dontCatchUncaughtExceptions()
@@ -130,18 +140,15 @@ class DataChannelsTest {
         .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              channels.tell(replica, produce(-1, new byte[0], probe.getRef()));
+              channels.ask(addressOf(node), produce(-1, new byte[0], probe.getRef()));
               probe.receiveMessage(Duration.ofMillis(100));
             });
   }
 
   @Test
   void requests_and_answers_of_any_size_arrive_whole_and_each_senders_in_order() {
-    ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
     DataChannels channels = DataChannels.get(requesting.system());
-    TestProbe<Reply> probe = requesting.createTestProbe();
-    channels.found(replica, DataChannels.get(answering.system()).port());
-    awaitAnswer(channels, replica, probe);
+    awaitAnswer(channels, answering);
     long seed = ThreadLocalRandom.current().nextLong();
     Map<Integer, TestProbe<Reply>> probes = new HashMap<>();
     IntStream.range(0, 4).forEach(sender -> probes.put(sender, requesting.createTestProbe()));
@@ -152,7 +159,8 @@ class DataChannelsTest {
             sender -> {
               Random random = new Random(seed + sender);
               for (int i = 0; i < 500; i++) {
-                channels.tell(replica, produce(i, records(random), probes.get(sender).getRef()));
+                channels.ask(
+                    addressOf(answering), produce(i, records(random), probes.get(sender).getRef()));
               }
             });
 
@@ -178,7 +186,7 @@ class DataChannelsTest {
   @Test
   void a_received_message_is_handled_on_the_thread_that_read_it() {
     TestProbe<String> threads = answering.createTestProbe();
-    ActorRef<ReplicaMessage> replica =
+    ActorRef<ReplicaMessage> actor =
         answering.spawn(
             Behaviors.receiveMessage(
                 message -> {
@@ -186,40 +194,35 @@ class DataChannelsTest {
                   return Behaviors.same();
                 }),
             DispatcherSelector.fromConfig("tidemark.dispatcher"));
-    ActorRef<ReplicaMessage> remote = seenFrom(requesting, answering, replica);
+    replica = actor::tell;
     DataChannels channels = DataChannels.get(requesting.system());
-    channels.found(remote, DataChannels.get(answering.system()).port());
 
     // Until the connection is made nothing arrives, and a busy machine may leave it to others.
     threads.awaitAssert(
         TIMEOUT,
         () -> {
-          channels.tell(remote, produce(1, new byte[9], requesting.createTestProbe().getRef()));
+          channels.ask(
+              addressOf(answering), produce(1, new byte[9], requesting.createTestProbe().getRef()));
           assertEquals("tidemark-data", threads.receiveMessage(Duration.ofMillis(100)));
           return null;
         });
   }
 
   @Test
-  void a_channel_reconnects_to_a_node_that_returns_at_another_address() {
-    TestProbe<Reply> probe = requesting.createTestProbe();
+  void a_channel_reconnects_to_a_node_that_returns_with_another_data_port() {
     DataChannels channels = DataChannels.get(requesting.system());
-    ActorTestKit node = start("node", NO_OTHER_WAY + REMOTE.formatted(0));
+    ActorTestKit node = start(NO_OTHER_WAY + REMOTE.formatted(0));
     try {
-      DataChannels.get(node.system()).listen(ALL);
-      ActorRef<ReplicaMessage> first = seenFrom(requesting, node, echo(node));
-      channels.found(first, DataChannels.get(node.system()).port());
-      awaitAnswer(channels, first, probe);
+      DataChannels.get(node.system()).listen(echo(node));
+      awaitAnswer(channels, node);
       int port = node.system().address().getPort().orElseThrow();
 
       node.shutdownTestKit();
-      channels.tell(first, produce(1, new byte[9], probe.getRef()));
-      node = start("node", NO_OTHER_WAY + REMOTE.formatted(port));
-      DataChannels.get(node.system()).listen(ALL);
-      ActorRef<ReplicaMessage> second = seenFrom(requesting, node, echo(node));
-      channels.found(second, DataChannels.get(node.system()).port());
+      channels.ask(addressOf(node), produce(1, new byte[9], requesting.createTestProbe().getRef()));
+      node = start(NO_OTHER_WAY + REMOTE.formatted(port));
+      DataChannels.get(node.system()).listen(echo(node));
 
-      awaitAnswer(channels, second, probe);
+      awaitAnswer(channels, node);
     } finally {
       node.shutdownTestKit();
     }
@@ -227,26 +230,30 @@ class DataChannelsTest {
 
   @Test
   void where_no_connection_can_be_made_the_actor_systems_transport_takes_over() {
-    TestProbe<Reply> probe = one.createTestProbe();
-    ActorRef<ReplicaMessage> replica = seenFrom(one, other, echo(other));
-    DataChannels channels = DataChannels.get(one.system());
-    channels.found(replica, 1);
-
-    channels.tell(replica, produce(1, new byte[9], probe.getRef()));
-
-    assertEquals(1, probe.receiveMessage(TIMEOUT).requestId());
+    assertAnswersAlthoughItNames(1);
   }
 
   @Test
   void a_port_now_used_by_another_node_is_not_mistaken_for_the_intended_node() {
-    TestProbe<Reply> probe = one.createTestProbe();
-    ActorRef<ReplicaMessage> replica = seenFrom(one, other, echo(other));
-    DataChannels channels = DataChannels.get(one.system());
-    channels.found(replica, DataChannels.get(answering.system()).port());
+    replica = request -> {};
 
-    for (int i = 0; i < 500; i++) {
-      channels.tell(replica, produce(i, new byte[9], probe.getRef()));
-      assertEquals(i, probe.receiveMessage(TIMEOUT).requestId());
+    assertAnswersAlthoughItNames(DataChannels.get(answering.system()).port());
+  }
+
+  private void assertAnswersAlthoughItNames(int dataPort) {
+    TestProbe<Reply> probe = one.createTestProbe();
+    ActorTestKit node = start(REMOTE.formatted(0));
+    try {
+      node.system()
+          .systemActorOf(
+              RequestReceiver.create(echo(node), dataPort), RequestReceiver.NAME, Props.empty());
+      for (int i = 0; i < 100; i++) {
+        DataChannels.get(one.system())
+            .ask(addressOf(node), produce(i, new byte[9], probe.getRef()));
+        assertEquals(i, probe.receiveMessage(TIMEOUT).requestId());
+      }
+    } finally {
+      node.shutdownTestKit();
     }
   }
 
@@ -254,10 +261,8 @@ class DataChannelsTest {
   void a_peer_with_another_protocol_is_disconnected_without_affecting_others() throws IOException {
     TestProbe<Reply> probe = requesting.createTestProbe();
     DataChannels channels = DataChannels.get(requesting.system());
-    ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
     int port = DataChannels.get(answering.system()).port();
-    channels.found(replica, port);
-    awaitAnswer(channels, replica, probe);
+    awaitAnswer(channels, answering);
 
     byte[] hello = hello("akka://stranger@127.0.0.1:1", answering.system().address().toString());
     byte[] unknownRef = frame((byte) 'p', ByteBuffer.allocate(40).putInt(7).array());
@@ -270,7 +275,7 @@ class DataChannelsTest {
     assertIsCutOff(port, concat(hello, unknownRef));
     assertIsCutOff(port, concat(hello, frame(Frames.REF, "no/ref\n".getBytes()), unknownRef));
 
-    channels.tell(replica, produce(5, new byte[9], probe.getRef()));
+    channels.ask(addressOf(answering), produce(5, new byte[9], probe.getRef()));
     assertEquals(5, probe.receiveMessage(TIMEOUT).requestId());
   }
 
@@ -314,9 +319,9 @@ class DataChannelsTest {
         new String[] {
           "tidemark.data-connections = off", "akka.remote.artery.advanced.test-mode = on"
         }) {
-      ActorTestKit node = start("node", setting + "\n" + REMOTE.formatted(0));
+      ActorTestKit node = start(setting + "\n" + REMOTE.formatted(0));
       try {
-        DataChannels.get(node.system()).listen(ALL);
+        DataChannels.get(node.system()).listen(echo(node));
         assertEquals(0, DataChannels.get(node.system()).port(), setting);
       } finally {
         node.shutdownTestKit();
@@ -338,12 +343,10 @@ class DataChannelsTest {
 
   @Test
   void an_error_text_too_long_for_the_frame_header_is_sent_over_the_actor_transport() {
-    TestProbe<Reply> warmUp = one.createTestProbe();
+
     TestProbe<Reply> probe = one.createTestProbe();
     DataChannels channels = DataChannels.get(one.system());
-    ActorRef<ReplicaMessage> replica = seenFrom(one, other, echo(other));
-    channels.found(replica, DataChannels.get(other.system()).port());
-    awaitAnswer(channels, replica, warmUp);
+    awaitAnswer(channels, other);
     String text = "x".repeat(100_000);
     Reply reply = new Reply(1, ProduceResponse.failed(ErrorCode.MESSAGE_TOO_LARGE, 1, 1, text));
 
@@ -355,15 +358,16 @@ class DataChannelsTest {
   @Test
   void no_reply_reaches_an_actor_that_did_not_ask_and_no_answer_goes_to_another_node() {
     DataChannels channels = DataChannels.get(requesting.system());
-    ActorRef<ReplicaMessage> replica = seenFrom(requesting, answering, echo(answering));
-    channels.found(replica, DataChannels.get(answering.system()).port());
-    awaitAnswer(channels, replica, requesting.createTestProbe());
+    awaitAnswer(channels, answering);
     TestProbe<ReplicaMessage> victim = answering.createTestProbe();
     ActorRef<ReplicaMessage> target = seenFrom(requesting, answering, victim.getRef());
 
+    replica = victim.getRef()::tell;
+
     channels.tell(target, new Reply(1, FetchResponse.of(0, 0, 1, 1)));
-    channels.tell(target, produce(2, new byte[9], target));
-    channels.tell(target, produce(3, new byte[9], requesting.createTestProbe().getRef()));
+    channels.ask(addressOf(answering), produce(2, new byte[9], target));
+    channels.ask(
+        addressOf(answering), produce(3, new byte[9], requesting.createTestProbe().getRef()));
 
     assertEquals(3, victim.expectMessageClass(Ask.class, TIMEOUT).requestId());
   }

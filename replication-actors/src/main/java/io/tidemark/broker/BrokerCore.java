@@ -4,6 +4,7 @@ import io.tidemark.broker.BrokerEffect.AskController;
 import io.tidemark.broker.BrokerEffect.Report;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
@@ -70,7 +71,7 @@ public class BrokerCore {
     this.voters = setup.voters();
     this.uuids = setup.uuids();
     this.lifecycle = new BrokerLifecycle(setup.registration(), this::nextRequestId);
-    this.views = new ReplicaViews(self, setup.stored());
+    this.views = new ReplicaViews(self, setup.stored(), this::mayTake);
     this.logs = new ReplicaLogs(self);
     this.repairs = new LogRepairs(self, setup.quarantined());
     this.link = new ControllerLink(this::nextRequestId);
@@ -92,9 +93,7 @@ public class BrokerCore {
   public List<BrokerEffect> on(BrokerInput input, long now) {
     List<BrokerEffect> out = new ArrayList<>();
     if (input instanceof BrokerInput.MetadataChanged changed) {
-      image = changed.image();
-      cluster.imageChanged(image, self(), lifecycle.incarnation());
-      notifyReplicas(now, out);
+      metadataChanged(changed.change().since(image), now, out);
     } else if (input instanceof BrokerInput.ControllerMoved moved) {
       controllerMoved(moved, now, out);
     } else if (input instanceof BrokerInput.ControllerAnswered answer) {
@@ -105,6 +104,7 @@ public class BrokerCore {
       autoCreateTopic(topicRequest.topic(), now, out);
     } else if (input instanceof BrokerInput.ViewTaken taken) {
       views.confirmed(taken.partition(), taken.view());
+      sendViews(now, out);
     } else if (input instanceof BrokerInput.ReplicaFailed failure) {
       replicaFailed(failure, now, out);
     } else if (input instanceof BrokerInput.ReplicaRecovered recovered) {
@@ -144,21 +144,35 @@ public class BrokerCore {
     return out;
   }
 
-  /** A broker that has shut down starts no replicas. */
+  private void metadataChanged(MetadataChange change, long now, List<BrokerEffect> out) {
+    image = change.after();
+    cluster.imageChanged(image, self(), lifecycle.incarnation());
+    views.changed(change);
+    logs.changed(change);
+    readiness.changed(change);
+    notifyReplicas(now, out);
+  }
+
   private void notifyReplicas(long now, List<BrokerEffect> out) {
     if (isGone()) {
       return;
     }
-    long epoch = viewEpoch(image);
-    for (PartitionId obsolete : views.obsolete(image, epoch, now)) {
+    for (PartitionId obsolete : views.obsolete(image, viewEpoch(image), now)) {
       out.add(
           views.isErasing(obsolete)
               ? new BrokerEffect.EraseLog(obsolete)
               : new BrokerEffect.Remove(obsolete));
     }
-    views.due(image, epoch, now).values().stream()
-        .filter(this::mayTake)
-        .forEach(view -> out.add(new BrokerEffect.TakeView(view)));
+    sendViews(now, out);
+  }
+
+  /** A broker that has shut down starts no replicas. */
+  private void sendViews(long now, List<BrokerEffect> out) {
+    if (!isGone()) {
+      views
+          .due(image, viewEpoch(image), now)
+          .forEach((partition, view) -> out.add(new BrokerEffect.TakeView(view)));
+    }
   }
 
   /** The broker epoch for which this broker applies the metadata to its replicas. */
@@ -395,12 +409,6 @@ public class BrokerCore {
       return "its topic was deleted";
     }
     return views.isErasing(partition) ? "its log is being deleted" : logs.failureOf(partition);
-  }
-
-  /** Returns whether a look-up may start the replica. Nobody would stop one that has moved away. */
-  public boolean mayStart(PartitionId partition) {
-    PartitionState state = image.partition(partition);
-    return failureOf(partition) == null && (state == null || state.replicas().contains(self()));
   }
 
   /** Returns whether this broker's log of the partition is damaged, and not repaired yet. */

@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
@@ -15,7 +16,12 @@ import java.util.UUID;
 public sealed interface BrokerInput {
 
   /** New committed metadata. */
-  record MetadataChanged(MetadataImage image) implements BrokerInput {}
+  record MetadataChanged(MetadataChange change) implements BrokerInput {
+    /** The broker then compares all partitions with those that it knows. */
+    public MetadataChanged(MetadataImage image) {
+      this(MetadataChange.to(image));
+    }
+  }
 
   /**
    * The leader of the quorum has changed.

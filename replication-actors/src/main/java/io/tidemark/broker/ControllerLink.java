@@ -18,6 +18,9 @@ final class ControllerLink {
   /** Marks a request whose answer is not needed. */
   static final long NO_TOKEN = -1;
 
+  /** Marks the batch of {@link IsrProposals}. */
+  private static final long PROPOSALS = -2;
+
   private static final int MAX_PENDING = 10_000;
   private static final long TIMEOUT_NANOS = 30_000_000_000L;
   private static final long RETRY_NANOS = 100_000_000;
@@ -33,7 +36,6 @@ final class ControllerLink {
     private final ControllerRequest request;
     private final long expiresAt;
     private long sendAt;
-    private boolean sent;
 
     /** The last answer that may still change after a retry; null before the first one. */
     private ControllerResponse last;
@@ -48,6 +50,7 @@ final class ControllerLink {
 
   private final LongSupplier ids;
   private final Map<Long, Pending> pending = new LinkedHashMap<>();
+  private final IsrProposals proposals = new IsrProposals();
   private boolean reachable;
 
   /**
@@ -58,6 +61,11 @@ final class ControllerLink {
   }
 
   void ask(long token, ControllerRequest request, long now, List<BrokerEffect> out) {
+    if (request instanceof ControllerRequest.AlterPartition proposal) {
+      proposals.add(token, proposal, out);
+      sendProposals(now, out);
+      return;
+    }
     Pending asked = new Pending(token, request, now);
     if (pending.size() >= MAX_PENDING) {
       answer(
@@ -68,6 +76,14 @@ final class ControllerLink {
           out);
       return;
     }
+    start(asked, now, out);
+  }
+
+  private void sendProposals(long now, List<BrokerEffect> out) {
+    proposals.nextBatch().ifPresent(batch -> start(new Pending(PROPOSALS, batch, now), now, out));
+  }
+
+  private void start(Pending asked, long now, List<BrokerEffect> out) {
     long id = ids.getAsLong();
     pending.put(id, asked);
     send(id, asked, now, out);
@@ -77,7 +93,7 @@ final class ControllerLink {
     if (reachable) {
       out.add(new BrokerEffect.AskController(id, asked.request));
     }
-    asked.sent = reachable;
+
     asked.sendAt = now + (reachable ? ANSWER_NANOS : RETRY_NANOS);
   }
 
@@ -89,18 +105,14 @@ final class ControllerLink {
     ErrorCode error = response.error();
     // The controller knows every topic, so a topic that is unknown there will not appear soon.
     boolean isFinal = !error.isRetriable() || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (!isFinal && !isRetriedByRequester(asked)) {
+    if (!isFinal) {
       asked.sendAt = now + RETRY_NANOS;
       asked.last = response;
       return;
     }
     pending.remove(requestId);
     answer(asked, response, out);
-  }
-
-  /** A leader repeats its ISR proposals itself, based on its current state. */
-  private static boolean isRetriedByRequester(Pending asked) {
-    return asked.request instanceof ControllerRequest.AlterPartition;
+    sendProposals(now, out);
   }
 
   boolean isReachable() {
@@ -123,18 +135,20 @@ final class ControllerLink {
     for (Iterator<Map.Entry<Long, Pending>> all = pending.entrySet().iterator(); all.hasNext(); ) {
       Map.Entry<Long, Pending> entry = all.next();
       Pending asked = entry.getValue();
-      boolean isOver = now >= asked.sendAt && asked.sent && isRetriedByRequester(asked);
-      if (now >= asked.expiresAt || isOver) {
+      if (now >= asked.expiresAt) {
         all.remove();
         answer(asked, asked.last != null ? asked.last : UNANSWERED, out);
       } else if (now >= asked.sendAt) {
         send(entry.getKey(), asked, now, out);
       }
     }
+    sendProposals(now, out);
   }
 
-  private static void answer(Pending asked, ControllerResponse response, List<BrokerEffect> out) {
-    if (asked.token != NO_TOKEN) {
+  private void answer(Pending asked, ControllerResponse response, List<BrokerEffect> out) {
+    if (asked.token == PROPOSALS) {
+      proposals.answered(response, out);
+    } else if (asked.token != NO_TOKEN) {
       out.add(new BrokerEffect.Answer(asked.token, response));
     }
   }

@@ -103,6 +103,10 @@ final class LogRepairs {
     return repair != null && condition.test(repair);
   }
 
+  Set<PartitionId> damaged() {
+    return damaged.keySet();
+  }
+
   boolean isDamaged(PartitionId partition) {
     return damaged.containsKey(partition);
   }

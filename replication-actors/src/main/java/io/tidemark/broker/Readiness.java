@@ -2,6 +2,8 @@ package io.tidemark.broker;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MatchingPartitions;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
@@ -18,6 +20,10 @@ final class Readiness {
 
   private final int self;
   private final int voters;
+
+  /** Its replicas that are neither in sync nor offline. */
+  private final MatchingPartitions behind;
+
   private boolean reported;
   private long readyAt = NEVER;
   private List<Integer> running = List.of();
@@ -30,6 +36,13 @@ final class Readiness {
   Readiness(int self, int voters) {
     this.self = self;
     this.voters = voters;
+    this.behind =
+        new MatchingPartitions(
+            it -> it.replicas().contains(self) && !isInSync(it) && !it.offline().contains(self));
+  }
+
+  void changed(MetadataChange change) {
+    behind.changed(change);
   }
 
   /** Returns a message when the state has changed. */
@@ -44,7 +57,7 @@ final class Readiness {
     if (reported) {
       return serves ? othersChanged(image) : Optional.of(outOfService());
     }
-    if (!serves || !isInSync(image)) {
+    if (!serves || !behind.all().isEmpty()) {
       readyAt = NEVER;
       return Optional.empty();
     }
@@ -96,12 +109,6 @@ final class Readiness {
 
   private static boolean isInService(Broker me, long brokerEpoch) {
     return me != null && me.epoch() == brokerEpoch && !me.fenced();
-  }
-
-  private boolean isInSync(MetadataImage image) {
-    return image.partitionsOn(self).stream()
-        .map(image::partition)
-        .allMatch(it -> isInSync(it) || it.offline().contains(self));
   }
 
   private boolean isInSync(PartitionState partition) {

@@ -3,15 +3,20 @@ package io.tidemark.broker;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.OfflineReplicas;
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MatchingPartitions;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Tracks which of this broker's replicas have a working log. If a log fails, only that replica goes
@@ -41,17 +46,25 @@ final class ReplicaLogs {
   /** All logs that were recovered or have failed since the process started. */
   private final Map<PartitionId, Log> logs = new HashMap<>();
 
+  /** Those of them that are offline now. */
+  private final Map<PartitionId, Log> failed = new LinkedHashMap<>();
+
+  /** The replicas that are offline in the metadata. */
+  private final MatchingPartitions reportedOffline;
+
   /** The metadata that already contains all reports. */
   private MetadataImage reported;
 
   ReplicaLogs(int self) {
     this.self = self;
+    this.reportedOffline = new MatchingPartitions(state -> state.offline().contains(self));
   }
 
   /** Returns whether the replica was offline before. */
   boolean recovered(PartitionId partition, long now) {
     Log log = logs.computeIfAbsent(partition, id -> new Log());
     boolean wasOffline = log.failure != null;
+    failed.remove(partition);
     log.failure = null;
     log.retryAt = Long.MAX_VALUE;
     log.worksSince = now;
@@ -73,9 +86,14 @@ final class ReplicaLogs {
             : Math.min(2 * log.delay, LAST_RETRY_NANOS);
     log.retryAt = now + log.delay;
     log.failure = failure;
+    failed.put(partition, log);
     log.ledEpoch = Math.max(log.ledEpoch, ledEpoch);
     reported = null;
     return isNews;
+  }
+
+  void changed(MetadataChange change) {
+    reportedOffline.changed(change);
   }
 
   /** Other facts have changed that the controller may need. */
@@ -85,6 +103,7 @@ final class ReplicaLogs {
 
   void removed(PartitionId partition) {
     logs.remove(partition);
+    failed.remove(partition);
   }
 
   /** Why the replica is offline; null when it is online. */
@@ -96,7 +115,7 @@ final class ReplicaLogs {
   /** The replicas to restart now. */
   List<PartitionId> dueForRestart(long now) {
     List<PartitionId> due = new ArrayList<>();
-    logs.forEach(
+    failed.forEach(
         (partition, log) -> {
           if (now >= log.retryAt) {
             log.retryAt = Long.MAX_VALUE;
@@ -128,7 +147,7 @@ final class ReplicaLogs {
     List<PartitionId> offline = new ArrayList<>();
     List<PartitionId> damaged = new ArrayList<>();
     List<PartitionId> online = new ArrayList<>();
-    for (PartitionId partition : image.partitionsOn(self)) {
+    for (PartitionId partition : suspects(image, repairs)) {
       Log log = logs.get(partition);
       PartitionState state = image.partition(partition);
       boolean isOffline = state.offline().contains(self);
@@ -153,6 +172,15 @@ final class ReplicaLogs {
     }
     return Optional.of(
         new ReportReplicas(self, brokerEpoch, first(offline), first(damaged), first(online)));
+  }
+
+  /** All other replicas of this broker work, and the controller knows that. */
+  private List<PartitionId> suspects(MetadataImage image, LogRepairs repairs) {
+    return Stream.of(failed.keySet(), repairs.damaged(), reportedOffline.all())
+        .flatMap(Set::stream)
+        .distinct()
+        .filter(it -> image.partition(it) != null && image.partition(it).replicas().contains(self))
+        .toList();
   }
 
   /** A follower that still works must not stop the writes. A leader's readers have no other way. */

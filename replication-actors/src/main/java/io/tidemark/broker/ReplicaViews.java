@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.metadata.TopicConfig;
@@ -14,26 +15,40 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Tracks which metadata each of this broker's replicas needs and has confirmed, and which replicas
  * must be removed. A pure core.
+ *
+ * <p>It looks only at partitions that have changed. Only a change of a broker concerns all of them.
  */
 final class ReplicaViews {
   /** Unconfirmed metadata is sent again after this time. */
   static final long RESEND_NANOS = 1_000_000_000;
 
-  private record SentView(PartitionView view, long at, boolean confirmed) {}
+  /**
+   * Further views wait for confirmations. So thousands of replicas never start or change their
+   * roles at the same time, and the broker's other messages do not wait behind theirs.
+   */
+  static final int MAX_UNCONFIRMED = 500;
+
+  private record SentView(PartitionView view, boolean confirmed) {}
 
   private final int self;
+  private final Predicate<PartitionView> mayTake;
   private final Map<PartitionId, SentView> sentViews = new HashMap<>();
 
-  /** Replicas with data on the disk at the start, and those started since. */
+  /** Replicas with data on the disk at the start. */
   private final Set<PartitionId> stored;
 
+  /** Replicas that were assigned to this broker since then. */
   private final Set<PartitionId> started = new HashSet<>();
 
   /** The replicas to remove, with the time of the last request. */
@@ -42,23 +57,65 @@ final class ReplicaViews {
   /** Those of them whose logs are being deleted. This ends before the replica may start again. */
   private final Set<PartitionId> erasing = new HashSet<>();
 
-  private MetadataImage seenForRemoval;
+  /** The partitions that have changed since the last current image. */
+  private Set<PartitionId> changed = new LinkedHashSet<>();
+
+  private boolean allChanged = true;
+
+  /** The assigned replicas that may need a view, in the order of sending. */
+  private final Set<PartitionId> waiting = new LinkedHashSet<>();
+
+  /** When each unconfirmed view was sent, oldest first. */
+  private final Map<PartitionId, Long> unconfirmed = new LinkedHashMap<>();
+
+  /** The same for views that their replicas could not take, and that were not sent. */
+  private final Map<PartitionId, Long> heldBack = new LinkedHashMap<>();
+
   private long newestOffset;
 
   /**
-   * The last image that was processed completely. Only unconfirmed metadata must be sent again for
-   * it.
-   */
-  private MetadataImage seen;
-
-  private long lookAgainAt;
-
-  /**
    * @param stored replicas with data on this broker's disk
+   * @param mayTake whether the state of a replica's log allows it to apply a view
    */
-  ReplicaViews(int self, Collection<PartitionId> stored) {
+  ReplicaViews(int self, Collection<PartitionId> stored, Predicate<PartitionView> mayTake) {
     this.self = self;
     this.stored = new HashSet<>(stored);
+    this.mayTake = mayTake;
+  }
+
+  void changed(MetadataChange change) {
+    if (!allChanged) {
+      changed.addAll(change.partitions());
+      allChanged = change.changesBrokers();
+    }
+  }
+
+  /** Finds out which of the changed partitions need a view, and which must be removed. */
+  private void sortChanged(MetadataImage image) {
+    if (allChanged) {
+      allChanged = false;
+      changed.addAll(image.partitionsOn(self));
+      changed.addAll(started);
+      changed.addAll(stored);
+    }
+    for (PartitionId partition : changed) {
+      if (isAssigned(image, partition)) {
+        started.add(partition);
+        waiting.add(partition);
+        if (!erasing.contains(partition)) {
+          removing.remove(partition);
+        }
+      } else if (started.contains(partition)
+          || stored.contains(partition) && isOfThisCluster(image, partition)) {
+        remove(partition);
+      }
+    }
+    // Not cleared, because that takes as long as the set was once large.
+    changed = new LinkedHashSet<>();
+  }
+
+  private static boolean isOfThisCluster(MetadataImage image, PartitionId partition) {
+    return image.topicsById().containsKey(partition.topicId()) || image.isDeleted(partition);
   }
 
   /**
@@ -67,26 +124,48 @@ final class ReplicaViews {
    * earlier incarnation.
    */
   Map<PartitionId, PartitionView> due(MetadataImage image, long brokerEpoch, long now) {
-    if (!isCurrent(image, brokerEpoch) || (image == seen && now < lookAgainAt)) {
+    if (!isCurrent(image, brokerEpoch)) {
       return Map.of();
     }
-    seen = image;
-    lookAgainAt = Long.MAX_VALUE;
-    Map<PartitionId, PartitionView> due = new HashMap<>();
-    for (PartitionId partition : image.partitionsOn(self)) {
+    sortChanged(image);
+    repeatOverdue(unconfirmed, now);
+    repeatOverdue(heldBack, now);
+    Map<PartitionId, PartitionView> due = new LinkedHashMap<>();
+    Iterator<PartitionId> next = waiting.iterator();
+    while (next.hasNext() && unconfirmed.size() < MAX_UNCONFIRMED) {
+      PartitionId partition = next.next();
+      next.remove();
       PartitionView view = viewOf(image, partition, brokerEpoch);
-      SentView before = sentViews.get(partition);
-      boolean isNews = before == null || !before.view().equals(view);
-      if (isNews || (!before.confirmed() && now - before.at() >= RESEND_NANOS)) {
-        sentViews.put(partition, new SentView(view, now, false));
-        started.add(partition);
-        due.put(partition, view);
-      }
-      if (!sentViews.get(partition).confirmed()) {
-        lookAgainAt = Math.min(lookAgainAt, sentViews.get(partition).at() + RESEND_NANOS);
+      if (isNeeded(view)) {
+        forgetSent(partition);
+        sentViews.put(partition, new SentView(view, false));
+        if (mayTake.test(view)) {
+          unconfirmed.put(partition, now);
+          due.put(partition, view);
+        } else {
+          heldBack.put(partition, now);
+        }
       }
     }
     return due;
+  }
+
+  private void repeatOverdue(Map<PartitionId, Long> sentAt, long now) {
+    for (var all = sentAt.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<PartitionId, Long> oldest = all.next();
+      if (now - oldest.getValue() < RESEND_NANOS) {
+        return;
+      }
+      waiting.add(oldest.getKey());
+      all.remove();
+    }
+  }
+
+  private boolean isNeeded(PartitionView view) {
+    PartitionId partition = view.partition();
+    SentView before = sentViews.get(partition);
+    boolean isPending = unconfirmed.containsKey(partition) || heldBack.containsKey(partition);
+    return before == null || !before.view().equals(view) || !before.confirmed() && !isPending;
   }
 
   /**
@@ -98,17 +177,7 @@ final class ReplicaViews {
     if (!isCurrent(image, brokerEpoch)) {
       return List.of();
     }
-    if (image != seenForRemoval) {
-      seenForRemoval = image;
-      removing.keySet().removeIf(it -> isAssigned(image, it) && !erasing.contains(it));
-      started.stream().filter(it -> !isAssigned(image, it)).forEach(this::remove);
-      stored.stream()
-          .filter(it -> image.topicsById().containsKey(it.topicId()) || image.isDeleted(it))
-          .filter(it -> !isAssigned(image, it))
-          .forEach(this::remove);
-      started.removeAll(removing.keySet());
-      stored.removeAll(removing.keySet());
-    }
+    sortChanged(image);
     List<PartitionId> due = new ArrayList<>();
     for (Map.Entry<PartitionId, Long> entry : removing.entrySet()) {
       if (now >= entry.getValue()) {
@@ -134,7 +203,10 @@ final class ReplicaViews {
   }
 
   private void remove(PartitionId partition) {
-    sentViews.remove(partition);
+    forgetSent(partition);
+    waiting.remove(partition);
+    started.remove(partition);
+    stored.remove(partition);
     removing.putIfAbsent(partition, Long.MIN_VALUE);
   }
 
@@ -196,13 +268,21 @@ final class ReplicaViews {
   void confirmed(PartitionId partition, PartitionView view) {
     SentView before = sentViews.get(partition);
     if (before != null && before.view().equals(view)) {
-      sentViews.put(partition, new SentView(view, before.at(), true));
+      sentViews.put(partition, new SentView(view, true));
+      unconfirmed.remove(partition);
     }
   }
 
+  /** The replica gets its view again. */
   void forget(PartitionId partition) {
+    forgetSent(partition);
+    changed.add(partition);
+  }
+
+  private void forgetSent(PartitionId partition) {
     sentViews.remove(partition);
-    seen = null;
+    unconfirmed.remove(partition);
+    heldBack.remove(partition);
   }
 
   Iterable<PartitionId> started() {

@@ -203,12 +203,10 @@ final class ActiveController {
       return SettingsChanges.alter(r, changes);
     }
     if (request instanceof AlterPartition r) {
-      ControllerResponse response = IsrAlteration.alter(r, changes);
-      if (response instanceof ControllerResponse.PartitionAltered altered
-          && altered.error() == ErrorCode.NONE) {
-        balance.isrChanged(altered.state(), nowNanos);
-      }
-      return response;
+      return alter(r, changes, nowNanos);
+    }
+    if (request instanceof ControllerRequest.AlterPartitions r) {
+      return IsrAlteration.alterAll(r, each -> alter(each, changes, nowNanos));
     }
     if (request instanceof AlterPartitionReassignment r) {
       return Reassignment.alter(r, changes);
@@ -223,6 +221,15 @@ final class ActiveController {
       return producerIds.give(changes);
     }
     throw new IllegalArgumentException("the controller does not decide " + request);
+  }
+
+  private ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes, long now) {
+    ControllerResponse response = IsrAlteration.alter(request, changes);
+    if (response instanceof ControllerResponse.PartitionAltered altered
+        && altered.error() == ErrorCode.NONE) {
+      balance.isrChanged(altered.state(), now);
+    }
+    return response;
   }
 
   /**

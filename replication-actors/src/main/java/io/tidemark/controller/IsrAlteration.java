@@ -7,20 +7,39 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
+import io.tidemark.protocol.ControllerRequest.AlterPartitions;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.PartitionAltered;
+import io.tidemark.protocol.ControllerResponse.PartitionsAltered;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Accepts or rejects a leader's proposal for a new ISR (KIP-497, KIP-903, KIP-966). */
 final class IsrAlteration {
   private IsrAlteration() {}
 
+  static ControllerResponse alterAll(
+      AlterPartitions request, Function<AlterPartition, ControllerResponse> alter) {
+    List<AlterPartition> proposals = request.proposals();
+    if (proposals == null
+        || proposals.size() > AlterPartitions.MAX_PROPOSALS
+        || proposals.stream().anyMatch(Objects::isNull)) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "invalid batch of ISR proposals: one is missing, or there are more than %d",
+          AlterPartitions.MAX_PROPOSALS);
+    }
+    return new PartitionsAltered(ErrorCode.NONE, proposals.stream().map(alter).toList());
+  }
+
   static ControllerResponse alter(AlterPartition request, MetadataBatchBuilder changes) {
-    PartitionState state = changes.image().partition(request.partition());
+    PartitionState state =
+        request.partition() == null ? null : changes.image().partition(request.partition());
     if (state == null) {
       return refuse(ErrorCode.UNKNOWN_TOPIC_ID, "partition %s does not exist", request.partition());
     }
@@ -87,7 +106,7 @@ final class IsrAlteration {
   private static ControllerResponse checkMembers(
       AlterPartition request, PartitionState state, MetadataImage image) {
     List<Integer> proposed =
-        request.isr() == null
+        request.isr() == null || request.isr().stream().anyMatch(Objects::isNull)
             ? List.of()
             : request.isr().stream().map(IsrMember::brokerId).toList();
     boolean duplicates = Set.copyOf(proposed).size() < proposed.size();

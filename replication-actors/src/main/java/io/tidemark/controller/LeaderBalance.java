@@ -1,8 +1,10 @@
 package io.tidemark.controller;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.PartitionId;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -17,6 +19,12 @@ import java.util.function.Predicate;
 final class LeaderBalance {
   /** Limits the moves at a time, because each one interrupts a partition's writes for a moment. */
   static final int MAX_MOVES = 100;
+
+  /**
+   * A broker with more replicas out of sync gets no leaderships. It is still opening and filling
+   * its logs, and the first write of a new leader would wait behind that.
+   */
+  private static final int MAX_BEHIND = 100;
 
   static final long NEXT_MOVES_NANOS = 1_000_000_000;
 
@@ -54,18 +62,39 @@ final class LeaderBalance {
     }
   }
 
+  /** The number of each broker's replicas that are catching up. */
+  private static Map<Integer, Integer> replicasBehind(MetadataImage image) {
+    Map<Integer, Integer> behind = new HashMap<>();
+    for (PartitionState state : image.partitions().values()) {
+      if (state.isr().size() < state.replicas().size() && !state.isr().isEmpty()) {
+        state.replicas().stream()
+            .filter(id -> !state.isr().contains(id) && !state.offline().contains(id))
+            .forEach(id -> behind.merge(id, 1, Integer::sum));
+      }
+    }
+    return behind;
+  }
+
   /** Returns false when it has reached the limit of moves. */
   private static boolean move(MetadataBatchBuilder changes, Predicate<PartitionState> shouldMove) {
+    Map<Integer, Integer> behind = replicasBehind(changes.image());
     int moves = 0;
     for (Map.Entry<PartitionId, PartitionState> entry : changes.image().partitions().entrySet()) {
       PartitionId partition = entry.getKey();
+      PartitionState state = entry.getValue();
+      if (state.leader() == state.replicas().get(0) || !shouldMove.test(state)) {
+        continue;
+      }
       Optional<PartitionState> moved =
-          changes.electionOf(partition).preferFirst(changes.image().partition(partition));
-      if (moved.isPresent() && shouldMove.test(entry.getValue()) && moves < MAX_MOVES) {
-        changes.add(new PartitionChanged(partition, moved.get()));
-        moves++;
+          changes
+              .electionOf(partition)
+              .preferFirst(state)
+              .filter(next -> behind.getOrDefault(next.leader(), 0) <= MAX_BEHIND);
+      moved.ifPresent(next -> changes.add(new PartitionChanged(partition, next)));
+      if (moved.isPresent() && ++moves == MAX_MOVES) {
+        return false;
       }
     }
-    return moves < MAX_MOVES;
+    return true;
   }
 }

@@ -10,6 +10,7 @@ import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,16 +43,25 @@ public record NewPartitions(
           present + 1,
           MAX_PARTITIONS);
     }
-    if (image.partitions().size() + total - present > MAX_PARTITIONS_IN_ALL) {
+    int room = MAX_PARTITIONS_IN_ALL - (total - present);
+    if (image.partitions().size() > room && ofApplications(image) > room) {
       return refuse(
           ErrorCode.INVALID_PARTITIONS,
           "topic '%s' cannot have %d partitions: the limit for all topics together is %d, and %d exist already",
           topic,
           total,
           MAX_PARTITIONS_IN_ALL,
-          image.partitions().size());
+          ofApplications(image));
     }
     return null;
+  }
+
+  /** Internal topics do not count, so that the limit does not depend on when they are created. */
+  private static int ofApplications(MetadataImage image) {
+    return image.topicsById().values().stream()
+        .filter(topic -> !TopicName.isInternal(topic.name()))
+        .mapToInt(Topic::partitions)
+        .sum();
   }
 
   /** Null when the brokers can take these partitions. */

@@ -38,6 +38,15 @@ final class UncleanElections {
 
   private final long timeoutNanos;
   private final Set<PartitionId> leaderless = new LinkedHashSet<>();
+
+  /**
+   * Those of them that may have a candidate. The others cost nothing until the metadata changes.
+   */
+  private final Set<PartitionId> undecided = new LinkedHashSet<>();
+
+  /** The metadata whose brokers and topics decided that; null after a request. */
+  private MetadataImage seen;
+
   private final Map<PartitionId, Poll> polls = new HashMap<>();
 
   /** Each request of an operator is valid for one poll. */
@@ -75,13 +84,14 @@ final class UncleanElections {
     if (record instanceof PartitionChanged changed) {
       noticed(changed.partition(), changed.state());
     } else if (record instanceof MetadataRecord.TopicDeleted deleted) {
-      for (Set<PartitionId> each : List.of(leaderless, polls.keySet(), requested)) {
+      for (Set<PartitionId> each : List.of(leaderless, undecided, polls.keySet(), requested)) {
         each.removeIf(partition -> partition.topicId().equals(deleted.topicId()));
       }
     }
   }
 
   void request(PartitionId partition) {
+    seen = null;
     if (requested.add(partition)) {
       // A poll after a forced recovery would wait much longer.
       polls.remove(partition);
@@ -91,8 +101,10 @@ final class UncleanElections {
   private void noticed(PartitionId partition, PartitionState state) {
     if (state.leader() == PartitionState.NO_LEADER) {
       leaderless.add(partition);
+      undecided.add(partition);
     } else {
       leaderless.remove(partition);
+      undecided.remove(partition);
       polls.remove(partition);
       requested.remove(partition);
     }
@@ -108,7 +120,11 @@ final class UncleanElections {
   }
 
   void decide(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
-    Iterator<PartitionId> next = leaderless.iterator();
+    if (mayHaveNewCandidates(changes.image())) {
+      undecided.addAll(leaderless);
+    }
+    seen = changes.image();
+    Iterator<PartitionId> next = undecided.iterator();
     for (int asked = 0; next.hasNext() && asked < MAX_AT_ONCE; ) {
       PartitionId partition = next.next();
       PartitionState state = changes.image().partition(partition);
@@ -118,6 +134,7 @@ final class UncleanElections {
               ? election.liveReplicas(state)
               : election.uncleanCandidates(state);
       if (candidates.isEmpty()) {
+        next.remove();
         polls.remove(partition);
         requested.remove(partition);
         continue;
@@ -155,6 +172,14 @@ final class UncleanElections {
   private static boolean hasOldLog(Poll poll, MetadataImage image) {
     return poll.ends.containsKey(image.nodes().survivor())
         || poll.ends.values().stream().anyMatch(end -> end.lastEpoch() >= 0 || end.endOffset() > 0);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Images share the maps that have not changed.
+  private boolean mayHaveNewCandidates(MetadataImage image) {
+    return seen == null
+        || seen.brokers() != image.brokers()
+        || seen.topicsById() != image.topicsById()
+        || seen.nodes().survivor() != image.nodes().survivor();
   }
 
   private static long epochOf(int broker, MetadataBatchBuilder changes) {

@@ -121,12 +121,7 @@ final class CoordinatorCalls {
   void failLostCalls() {
     for (long id : List.copyOf(calls.keySet())) {
       Call call = calls.get(id);
-      boolean lost = now >= call.deadline() || hasMoved(call);
-      if (call.leader() != null && (lost || now >= call.repeatAt())) {
-        effects.add(
-            new CoordinatorRuntimeEffect.ForgetReplica(call.leader().leader(), partitionOf(call)));
-      }
-      if (lost) {
+      if (now >= call.deadline() || hasMoved(call)) {
         fail(id);
       } else if (now >= call.repeatAt()) {
         send(

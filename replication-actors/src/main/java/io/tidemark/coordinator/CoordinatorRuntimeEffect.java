@@ -15,9 +15,6 @@ public sealed interface CoordinatorRuntimeEffect {
   record Send(long requestId, int broker, ReplicaRequest<?> request)
       implements CoordinatorRuntimeEffect {}
 
-  /** The replica on that broker does not answer: find it again, because it may have restarted. */
-  record ForgetReplica(int broker, PartitionId partition) implements CoordinatorRuntimeEffect {}
-
   record AskController(long requestId, ControllerRequest request)
       implements CoordinatorRuntimeEffect {}
 

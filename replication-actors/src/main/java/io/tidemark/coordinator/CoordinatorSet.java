@@ -7,7 +7,6 @@ import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,14 +57,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
   }
 
   private Map<String, TopicPartitions> topics() {
-    Map<String, TopicPartitions> topics = new HashMap<>();
-    calls
-        .image
-        .topicsByName()
-        .forEach(
-            (name, topic) -> topics.put(name, new TopicPartitions(topic.id(), topic.partitions())));
-    topics.remove(kind.topic());
-    return topics;
+    return new OtherTopics(calls.image.topicsByName(), kind.topic());
   }
 
   /** Returns whether the request is for this kind, which then answers it. */

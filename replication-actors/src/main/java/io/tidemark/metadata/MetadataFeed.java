@@ -39,15 +39,21 @@ public final class MetadataFeed {
       for (Record record : batch.records()) {
         if (record.offset() >= next.nextOffset()) {
           MetadataRecord decoded = recordOf(batch, record);
+          partitions.addAll(touchedBy(decoded, next));
           next = next.apply(record.offset(), decoded);
-          if (decoded instanceof MetadataRecord.PartitionChanged changed) {
-            partitions.add(changed.partition());
-          }
         }
       }
     }
-    partitions.removeIf(next::isDeleted);
+
     return new MetadataChange(image, next, partitions);
+  }
+
+  private static List<PartitionId> touchedBy(MetadataRecord record, MetadataImage before) {
+    if (record instanceof MetadataRecord.PartitionChanged changed) {
+      return List.of(changed.partition());
+    }
+    Topic topic = Topic.changedBy(record, before.topicsById());
+    return topic == null ? List.of() : before.partitionsOf(topic.name());
   }
 
   /** Control batches only mark the start of an epoch. */

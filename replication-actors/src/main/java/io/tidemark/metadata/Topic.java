@@ -27,6 +27,14 @@ public record Topic(
         .withConfigs(created.configs());
   }
 
+  /** The topic that the record configures or deletes; null for none. */
+  static Topic changedBy(MetadataRecord record, Map<UUID, Topic> topics) {
+    if (record instanceof MetadataRecord.TopicConfigured configured) {
+      return topics.get(configured.topicId());
+    }
+    return record instanceof MetadataRecord.TopicDeleted it ? topics.get(it.topicId()) : null;
+  }
+
   /** Its own settings, and the defaults of the others. */
   public Map<String, String> allConfigs() {
     return withDefaults(configs);

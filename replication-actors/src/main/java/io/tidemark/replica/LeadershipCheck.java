@@ -4,7 +4,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.replication.LeaderCore;
-import io.tidemark.replication.ReplicaEffect.ForgetPeer;
 import io.tidemark.replication.ReplicaEffect.Send;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
@@ -129,7 +128,7 @@ final class LeadershipCheck {
       takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
       next(step);
     } else if (covered > 0 && step.now() >= askAgainAt) {
-      questions.values().forEach(replica -> step.add(new ForgetPeer(replica)));
+
       ask(step);
     }
   }

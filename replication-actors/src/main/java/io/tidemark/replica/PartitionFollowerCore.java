@@ -39,6 +39,10 @@ final class PartitionFollowerCore implements Role.Active {
     readers.fetch(token, request, head(), writer.log(), step);
   }
 
+  void wakeUp(Step step) {
+    follower.wakeUp(step);
+  }
+
   /** Answers the readers for whom the high watermark has advanced, or whose time is up. */
   void answerReaders(Step step) {
     readers.answer(head(), writer.log(), step);

@@ -40,6 +40,7 @@ final class PartitionLeaderCore implements Role.Active {
   private final InSyncReplicas isr;
   private final LeaderCore leader;
   private final LogStart logStart;
+  private final ParkedFollowers parked;
   private final LeadershipCheck leadership;
   private final PendingProduces pendingProduces;
   private final PartitionTransactions transactions;
@@ -60,6 +61,7 @@ final class PartitionLeaderCore implements Role.Active {
             isr,
             new PartitionFetchPolicy(isr, from.throttle()),
             from.highWatermark());
+    this.parked = new ParkedFollowers(leader, isr, writer, settings);
     this.pendingProduces = new PendingProduces(leader, isr, settings, writer);
     this.transactions = new PartitionTransactions(pendingProduces, settings, isr.nextRequestId());
     this.logStart = new LogStart(leader, isr, writer);
@@ -194,6 +196,7 @@ final class PartitionLeaderCore implements Role.Active {
     }
     pendingProduces.persisted(event);
     logStart.persisted(step);
+    parked.persisted(step);
     pendingProduces.flush(step);
     advance(step);
   }
@@ -278,6 +281,7 @@ final class PartitionLeaderCore implements Role.Active {
     pendingProduces.timePassed(step);
     transactions.timePassed(step);
     leadership.timePassed(step);
+    parked.timePassed(step);
     logStart.confirm(step);
     advance(step);
   }
@@ -289,10 +293,10 @@ final class PartitionLeaderCore implements Role.Active {
   @Override
   public long nextDeadline(long now) {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
+    long lag =
+        Math.min(parked.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, parked.nextDeadline());
     return Math.min(
-        Math.min(
-            Math.min(nextLagCheck, silence),
-            Math.min(isr.nextDeadline(), transactions.nextDeadline())),
+        Math.min(Math.min(lag, silence), Math.min(isr.nextDeadline(), transactions.nextDeadline())),
         Math.min(
             Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),
             Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));

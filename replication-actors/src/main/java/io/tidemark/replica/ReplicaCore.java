@@ -9,10 +9,12 @@ import io.tidemark.log.LogState;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.replica.PartitionLeaderCore.LeaderStart;
 import io.tidemark.replica.Role.Active;
 import io.tidemark.replica.Role.Idle;
@@ -300,6 +302,10 @@ public class ReplicaCore {
       following.read(ask.token(), fetch, step);
       return;
     }
+    if (role instanceof PartitionFollowerCore following
+        && request.equals(OffsetsForLeaderEpochRequest.wakeUp(partition, leaderEpoch()))) {
+      following.wakeUp(step);
+    }
     String reason = "broker " + self + " is not the leader of this partition; nothing was written";
     step.answer(ask.token(), request.refused(error, currentLeader(), reason));
   }
@@ -313,6 +319,18 @@ public class ReplicaCore {
     } else {
       step.add(new ReplicaEffect.WalkAndAnswer(token, walk, committed, log));
     }
+  }
+
+  /**
+   * The answer of a broker that runs no replica for the request. It is that of a replica without
+   * metadata. So a leader does not take it for a confirmation of its epoch.
+   */
+  public static <A extends ReplicaResponse> A refusedWithoutReplica(ReplicaRequest<A> request) {
+    return request.refused(
+        request.leaderEpoch() >= 0
+            ? ErrorCode.UNKNOWN_LEADER_EPOCH
+            : ErrorCode.NOT_LEADER_OR_FOLLOWER,
+        "this broker runs no replica of the partition; nothing was written");
   }
 
   private CurrentLeader currentLeader() {
@@ -353,6 +371,11 @@ public class ReplicaCore {
     long next = role instanceof Active active ? active.nextDeadline(now) : Long.MAX_VALUE;
     next = mayCompact() ? Math.min(next, compaction.nextDeadline()) : next;
     return isCheckpointDue() && !writer.isBusy() ? Math.min(next, nextCheckpoint) : next;
+  }
+
+  /** Returns whether {@link ReplicaInput.CheckRetention} is needed at intervals. */
+  public boolean checksRetention() {
+    return leaderId() == self && view.topic().hasRetention();
   }
 
   public boolean isLeader() {

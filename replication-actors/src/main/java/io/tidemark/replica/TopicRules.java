@@ -42,6 +42,10 @@ public record TopicRules(
         null);
   }
 
+  boolean hasRetention() {
+    return retentionBytes != UNLIMITED || retentionMs != UNLIMITED;
+  }
+
   /** Rules without retention limits. */
   public static TopicRules keepingAll(int minInsyncReplicas, int maxBatchBytes) {
     return new TopicRules(minInsyncReplicas, maxBatchBytes, UNLIMITED, UNLIMITED, UNLIMITED, false);

@@ -1,6 +1,5 @@
 package io.tidemark.replication;
 
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -23,7 +22,10 @@ public class CatchUpScheduler {
   static final long LEASE_NANOS = 10_000_000_000L;
 
   private static final long PAUSE_NANOS = 20_000_000;
-  private static final long PAUSE_MAX_NANOS = 1_000_000_000;
+  private static final long LONG_PAUSE_NANOS = 1_000_000_000;
+
+  /** Behind the first thousand, so that a long line does not ask thousands of times a second. */
+  private static final long PAUSE_FOR_A_PLACE_NANOS = 1_000_000;
 
   /** The start of a turn, and the last time that its holder renewed it. */
   private record Turn(long since, long seen) {}
@@ -31,11 +33,10 @@ public class CatchUpScheduler {
   private final int atOnce;
   private final Map<Object, Turn> holders = new LinkedHashMap<>();
 
-  /** The waiting replicas in order, with the time of their last request. */
-  private final Map<Object, Long> waiting = new LinkedHashMap<>();
+  private final WaitingLine waiting = new WaitingLine();
 
   /**
-   * @param atOnce maximum number of simultaneous turns, at least 1
+   * @param atOnce maximum number of simultaneous turns, from 1 to 64
    */
   public CatchUpScheduler(int atOnce) {
     this.atOnce = atOnce;
@@ -49,36 +50,27 @@ public class CatchUpScheduler {
    */
   public long opensAt(Object who, long now) {
     holders.values().removeIf(turn -> now - turn.seen() > LEASE_NANOS);
-    waiting.values().removeIf(asked -> now - asked > LEASE_NANOS);
+    waiting.dropSilent(now - LEASE_NANOS);
     Turn held = holders.remove(who);
     boolean isOver = held != null && now - held.since() >= TURN_NANOS && !waiting.isEmpty();
     if (held != null && !isOver) {
       holders.put(who, new Turn(held.since(), now));
       return now;
     }
-    waiting.put(who, now);
-    int place = placeOf(who);
+    int place = waiting.ask(who, now);
     if (place < atOnce - holders.size()) {
-      waiting.remove(who);
+      waiting.leave(who);
       holders.put(who, new Turn(now, now));
       return now;
     }
     // A replica far back in the queue asks less often, because it will not get a turn soon.
-    return now + Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * (1 + place / atOnce));
+    long pause = Math.min(LONG_PAUSE_NANOS, PAUSE_NANOS * (1 + place / atOnce));
+    return now + Math.max(pause, Math.min(LEASE_NANOS / 2, PAUSE_FOR_A_PLACE_NANOS * place));
   }
 
   /** Ends the turn, or removes the replica from the queue. */
   public void leave(Object who) {
     holders.remove(who);
-    waiting.remove(who);
-  }
-
-  private int placeOf(Object who) {
-    int place = 0;
-    Iterator<Object> others = waiting.keySet().iterator();
-    while (others.next() != who) {
-      place++;
-    }
-    return place;
+    waiting.leave(who);
   }
 }

@@ -1,8 +1,6 @@
 package io.tidemark.replication;
 
 import io.tidemark.log.compaction.CleanerSizes;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * Lets a node run one cleaning pass at a time, which bounds their memory and their use of the disk.
@@ -13,12 +11,12 @@ import java.util.List;
  */
 public class CleanerTurn {
   private static final long PAUSE_NANOS = 20_000_000;
-  private static final long PAUSE_MAX_NANOS = 1_000_000_000;
+  private static final long PAUSE_MAX_NANOS = 10_000_000_000L;
 
   private final CleanerSizes sizes;
 
   /** The first one has the turn. */
-  private final List<Object> queue = new ArrayList<>();
+  private final WaitingLine line = new WaitingLine();
 
   public CleanerTurn(CleanerSizes sizes) {
     this.sizes = sizes;
@@ -35,15 +33,11 @@ public class CleanerTurn {
    * @return 0 if the caller has the turn; otherwise the nanoseconds until it should ask again
    */
   public long await(Object who) {
-    int place = queue.indexOf(who);
-    if (place < 0) {
-      place = queue.size();
-      queue.add(who);
-    }
-    return Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * place);
+    // A place here never expires, so the time does not matter.
+    return Math.min(PAUSE_MAX_NANOS, PAUSE_NANOS * line.ask(who, 0));
   }
 
   public void leave(Object who) {
-    queue.remove(who);
+    line.leave(who);
   }
 }

@@ -44,6 +44,10 @@ public final class DelayedFetches {
     return replicas.remove(replicaId);
   }
 
+  boolean hasFetchOf(int replicaId) {
+    return replicas.containsKey(replicaId);
+  }
+
   /** Removes and returns the fetches that are ready. */
   public List<DelayedFetch> take(Predicate<DelayedFetch> ready) {
     List<DelayedFetch> taken = new ArrayList<>();

@@ -61,6 +61,8 @@ public final class FollowerCore {
    */
   private static final long READERS_STAY_NANOS = 5_000_000_000L;
 
+  private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+
   private final Following who;
   private final ReplicaSettings settings;
   private final LogWriter writer;
@@ -76,6 +78,17 @@ public final class FollowerCore {
 
   /** Null while this replica is in sync, because it is not throttled then. */
   private CatchUp catchUp;
+
+  /** Null in a quorum. Its fetches are heartbeats, which are neither delayed nor parked. */
+  private RetryPacer retries;
+
+  /** Whether the last request waits at the leader for {@link FetchRequest#PARKED_WAIT_MS}. */
+  private boolean parked;
+
+  /** Whether the last request is late, and its repetition waits for its time. */
+  private boolean overdue;
+
+  private long failingSince = Long.MAX_VALUE;
 
   /** Whether the outstanding request is for the records after the append in flight. */
   private boolean fetchingAhead;
@@ -123,8 +136,11 @@ public final class FollowerCore {
 
   /** Sets whether this replica is in sync. An in-sync replica is not throttled. */
   public void setInSync(boolean inSync, Throttle throttle, long now) {
+    retries = throttle.retries();
     if (!inSync && catchUp == null) {
       catchUp = new CatchUp(throttle);
+      // A leader adds only a follower that has fetched recently.
+      deadline = isParked() ? Math.min(deadline, now) : deadline;
     } else if (inSync && catchUp != null) {
       end();
       catchUp = null;
@@ -140,6 +156,18 @@ public final class FollowerCore {
   /** Returns whether it has stopped following, because the leader lacks committed records. */
   public boolean isAheadOfLeader() {
     return aheadOfLeader;
+  }
+
+  /** The leader misses this follower's fetch, so the parked one or its answer was lost. */
+  public void wakeUp(Step step) {
+    if (isParked()) {
+      waitMs = settings.fetchMaxWaitMs();
+      fetch(step);
+    }
+  }
+
+  private boolean isParked() {
+    return parked && phase == Phase.FETCHING;
   }
 
   /** Stops following or pauses, so that other replicas can catch up. */
@@ -211,6 +239,7 @@ public final class FollowerCore {
       case OFFSET_OUT_OF_RANGE -> {
         phase = Phase.FETCHING_EPOCH_OFFSETS;
         requestId++;
+        overdue = false;
         deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
         int epoch = Math.max(0, writer.log().lastEpoch());
         step.add(
@@ -227,6 +256,7 @@ public final class FollowerCore {
   private void take(FetchResponse response, Step step) {
     leaderHighWatermark = response.highWatermark();
     leaderStart = response.logStartOffset();
+    failingSince = Long.MAX_VALUE;
     if (catchUp != null) {
       catchUp.received(response.records().remaining(), step.now());
     }
@@ -260,7 +290,11 @@ public final class FollowerCore {
       boolean news = fetchingAhead || isBehind || clamp(leaderHighWatermark) != highWatermark;
       highWatermark = clamp(leaderHighWatermark);
       waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
-      fetch(step);
+      if (!news && mayPark()) {
+        deadline = send(writer.log(), FetchRequest.PARKED_WAIT_MS, step);
+      } else {
+        fetch(step);
+      }
     }
   }
 
@@ -268,6 +302,14 @@ public final class FollowerCore {
   private static boolean hasRangeOf(FetchResponse.Cleaned cleaned, LogState log) {
     return log.cleaning().highWatermark() == cleaned.highWatermark()
         && log.cleaning().range().tombstonesRemovedBelow() == cleaned.tombstonesRemovedBelow();
+  }
+
+  /**
+   * An idle partition should cost nothing. Only new records or deletions concern an in-sync
+   * follower whose records are all committed. The leader wakes it if it does not acknowledge those.
+   */
+  private boolean mayPark() {
+    return retries != null && catchUp == null && highWatermark == writer.log().endOffset();
   }
 
   /**
@@ -487,6 +529,15 @@ public final class FollowerCore {
       return;
     }
     if (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS) {
+      if (!overdue) {
+        overdue = true;
+        // Its answer still counts until then, so a slow leader is not asked in vain again and
+        // again.
+        deadline = retryAt(step.now());
+        if (step.now() < deadline) {
+          return;
+        }
+      }
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
@@ -503,10 +554,20 @@ public final class FollowerCore {
     deadline = Long.MAX_VALUE;
   }
 
+  /**
+   * The pause grows with the time of the failures, so it delays the next success by half at most.
+   */
   private void backOff(long now) {
     end();
     phase = Phase.BACKING_OFF;
-    deadline = now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS;
+    failingSince = Math.min(failingSince, now);
+    long grown = retries == null ? 0 : Math.min((now - failingSince) / 2, LONGEST_PAUSE_NANOS);
+    deadline =
+        retryAt(now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS));
+  }
+
+  private long retryAt(long earliest) {
+    return retries == null ? earliest : retries.reserve(who.leader(), earliest);
   }
 
   private void fetch(Step step) {
@@ -537,6 +598,9 @@ public final class FollowerCore {
   /** Returns the time at which the request counts as lost. */
   private long send(LogState withInFlight, int maxWaitMs, Step step) {
     requestId++;
+    overdue = false;
+    parked = maxWaitMs == FetchRequest.PARKED_WAIT_MS;
+    int minBytes = parked ? 1 : settings.fetchMinBytes();
     step.add(
         new Send(
             requestId,
@@ -546,7 +610,7 @@ public final class FollowerCore {
                 who.brokerEpoch(),
                 who.directoryId(),
                 maxWaitMs,
-                readersStayUntil - step.now() > 0 ? 0 : settings.fetchMinBytes(),
+                readersStayUntil - step.now() > 0 ? 0 : minBytes,
                 who.partition(),
                 who.leaderEpoch(),
                 withInFlight.endOffset(),

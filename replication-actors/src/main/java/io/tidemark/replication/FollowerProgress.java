@@ -12,6 +12,8 @@ import java.util.UUID;
 public final class FollowerProgress {
   public static final long UNKNOWN = -1;
 
+  private static final int MAX_DOUBLINGS = 5;
+
   private long endOffset = UNKNOWN;
   private long brokerEpoch = -1;
   private UUID directoryId;
@@ -22,6 +24,8 @@ public final class FollowerProgress {
   private long leaderEndAtLastFetch = Long.MAX_VALUE;
   private long lastUpdateNanos;
   private boolean everUpdated;
+  private long lastContactNanos;
+  private int wakeUps;
 
   /** At the start of an epoch, members of the ISR count as caught up, and others do not. */
   public static FollowerProgress at(long nowNanos, boolean inSync) {
@@ -52,13 +56,31 @@ public final class FollowerProgress {
     brokerEpoch = epoch;
     lastFetchNanos = nowNanos;
     leaderEndAtLastFetch = leaderEnd;
+    lastContactNanos = nowNanos;
+    wakeUps = 0;
+  }
+
+  /** Its fetch was answered, so the next one is due. */
+  void answered(long nowNanos) {
+    lastContactNanos = nowNanos;
+  }
+
+  /** When to wake it if it does not fetch. The pause doubles with each attempt. */
+  public long wakeUpAt(long firstPauseNanos) {
+    return lastContactNanos + (firstPauseNanos << Math.min(wakeUps, MAX_DOUBLINGS));
+  }
+
+  public void woken(long nowNanos) {
+    lastContactNanos = nowNanos;
+    wakeUps++;
   }
 
   void forgetEndOffset() {
     endOffset = UNKNOWN;
   }
 
-  private void caughtUpAt(long nanos) {
+  /** It had all records of the leader at that time. */
+  public void caughtUpAt(long nanos) {
     if (!everCaughtUp || nanos - caughtUpNanos > 0) {
       caughtUpNanos = nanos;
     }

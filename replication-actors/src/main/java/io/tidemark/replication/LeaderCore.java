@@ -244,6 +244,11 @@ public final class LeaderCore {
     answerDelayed(step);
   }
 
+  /** Returns whether a fetch of that follower waits here. */
+  public boolean holdsFetchOf(int follower) {
+    return delayed.hasFetchOf(follower);
+  }
+
   /** Answers waiting followers immediately with a newer log start offset. */
   public void sendLogStart(Step step) {
     long start = writer.log().startOffset();
@@ -267,6 +272,9 @@ public final class LeaderCore {
     if (mayRead(request, now)) {
       long waitedFor = log.bytes() - fetch.bytesAtStart();
       return waitedFor == 0 || waitedFor >= request.minBytes();
+    }
+    if (request.isParked() && request.logStartOffset() < startOffset()) {
+      return true;
     }
     return lacksHighWatermark(request) && highWatermarkUpdateAt(request, now) - now <= 0;
   }
@@ -331,6 +339,9 @@ public final class LeaderCore {
       // The records were deleted while the reader waited.
       fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return;
+    }
+    if (request.isFromReplica()) {
+      followers.get(request.replicaId()).answered(step.now());
     }
     if (lacksHighWatermark(request) && !request.hasReaders()) {
       // Records carry the high watermark too, so steady writes need no answers without records.

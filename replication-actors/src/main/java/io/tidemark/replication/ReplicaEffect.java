@@ -128,9 +128,6 @@ public sealed interface ReplicaEffect {
    */
   record Send(long requestId, int to, ReplicaRequest<?> request) implements ReplicaEffect {}
 
-  /** The replica on that broker does not answer: find it again, because it may have moved. */
-  record ForgetPeer(int broker) implements ReplicaEffect {}
-
   /** Asks the transaction coordinator. Its answer is a {@code ReplicaInput.Answered}. */
   record Verify(long requestId, TransactionRequest.AddPartitions request)
       implements ReplicaEffect {}

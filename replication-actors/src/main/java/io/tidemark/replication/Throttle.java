@@ -15,6 +15,7 @@ import java.util.function.LongFunction;
  * @param cleaning limits the cleaning passes
  * @param moves limits data that the new replicas of moving partitions receive, as a part of {@code
  *     fromLeaders}
+ * @param retries limits how often followers repeat their requests
  */
 public record Throttle(
     TokenBucket toFollowers,
@@ -22,7 +23,8 @@ public record Throttle(
     CatchUpScheduler turns,
     CatchUpScheduler nearTurns,
     CleanerTurn cleaning,
-    TokenBucket moves) {
+    TokenBucket moves,
+    RetryPacer retries) {
   public Throttle(
       TokenBucket toFollowers,
       TokenBucket fromLeaders,
@@ -34,12 +36,18 @@ public record Throttle(
         turns,
         nearTurns,
         new CleanerTurn(CleanerSizes.DEFAULT),
-        new TokenBucket(0));
+        new TokenBucket(0),
+        new RetryPacer());
   }
 
   /** Returns the same limits with another turn for cleaning passes. */
   public Throttle with(CleanerTurn other) {
-    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, other, moves);
+    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, other, moves, retries);
+  }
+
+  /** Returns the same limits with another pace for retries. */
+  public Throttle with(RetryPacer other) {
+    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, cleaning, moves, other);
   }
 
   /** The limits for a replica that a move adds. */
@@ -57,11 +65,14 @@ public record Throttle(
             return Math.max(fromLeaders.opensAt(now), moves.opensAt(now));
           }
         };
-    return new Throttle(toFollowers, both, turns, nearTurns, cleaning, moves);
+    return new Throttle(toFollowers, both, turns, nearTurns, cleaning, moves, retries);
   }
 
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
   private static final int MAX_TURNS = 3;
+
+  /** Their turns are short, and after a restart thousands of replicas may need one. */
+  private static final int NEAR_TURNS = 16;
 
   /**
    * A replica that catches up uses about one processor of its node, and its clients another one.
@@ -89,8 +100,9 @@ public record Throttle(
         bucket.apply(bytesPerSecond),
         bucket.apply(bytesPerSecond),
         scheduler.apply(turns),
-        scheduler.apply(MAX_TURNS),
+        scheduler.apply(NEAR_TURNS),
         new CleanerTurn(CleanerSizes.DEFAULT),
-        bucket.apply(0));
+        bucket.apply(0),
+        new RetryPacer());
   }
 }

@@ -166,7 +166,6 @@ class BrokerCoreTest {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
-    assertFalse(core.mayStart(BAD));
     give(new BrokerInput.ReplicaRemoved(BAD));
 
     apply(led(BAD, 3, List.of()));

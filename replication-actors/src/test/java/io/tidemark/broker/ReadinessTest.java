@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
@@ -108,6 +109,8 @@ class ReadinessTest {
   }
 
   private void apply(MetadataRecord record) {
+    MetadataImage before = image;
     image = image.apply(image.nextOffset(), record);
+    readiness.changed(MetadataChange.between(before, image));
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
@@ -27,11 +28,13 @@ class ReplicaViewsTest {
   private static final PartitionId FOREIGN = new PartitionId(new UUID(9, 9), 0);
   private static final int FRAME = 1 << 20;
 
-  private final ReplicaViews views = new ReplicaViews(1, List.of(STORED, FOREIGN));
+  private final ReplicaViews views = new ReplicaViews(1, List.of(STORED, FOREIGN), view -> true);
   private MetadataImage image = MetadataImage.EMPTY;
 
   private void apply(MetadataRecord record) {
+    MetadataImage before = image;
     image = image.apply(image.nextOffset(), record);
+    views.changed(MetadataChange.between(before, image));
   }
 
   private void register(int broker, int frame) {
@@ -115,6 +118,23 @@ class ReplicaViewsTest {
     int largest = views.due(image, 0, 0).get(PARTITION).topic().maxBatchBytes();
 
     assertEquals(FRAME - WireSerializer.OVERHEAD_BYTES, largest);
+  }
+
+  @Test
+  void views_beyond_the_limit_wait_for_confirmations_and_silent_replicas_starve_no_other() {
+    topic();
+    for (int i = 1; i < ReplicaViews.MAX_UNCONFIRMED + 2; i++) {
+      apply(new PartitionChanged(new PartitionId(TOPIC, i), state(0).state()));
+    }
+
+    Map<PartitionId, PartitionView> first = views.due(image, 0, 0);
+    assertEquals(ReplicaViews.MAX_UNCONFIRMED, first.size());
+    assertEquals(Map.of(), views.due(image, 0, 0));
+    views.confirmed(PARTITION, first.get(PARTITION));
+    assertEquals(1, views.due(image, 0, 0).size());
+
+    PartitionId last = new PartitionId(TOPIC, ReplicaViews.MAX_UNCONFIRMED + 1);
+    assertTrue(views.due(image, 0, ReplicaViews.RESEND_NANOS).containsKey(last));
   }
 
   private void moveAway(int partitionEpoch) {

@@ -5,9 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
+import io.tidemark.protocol.ControllerRequest.AlterPartitions;
 import io.tidemark.protocol.ControllerRequest.IsrMember;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.PartitionAltered;
+import io.tidemark.protocol.ControllerResponse.PartitionsAltered;
 import io.tidemark.protocol.PartitionId;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -164,6 +168,30 @@ class IsrAlterationTest {
             List.of(new IsrMember(leader, good.brokerEpoch())),
             true);
     assertEquals(ErrorCode.INVALID_REQUEST, controller.error(recovering));
+  }
+
+  @Test
+  void each_proposal_of_a_batch_is_decided_by_itself_and_all_changes_are_appended_together() {
+    PartitionId other = controller.create("other", 3, Map.of());
+    AlterPartition alone = controller.proposal(other, List.of(controller.state(other).leader()));
+    controller.batches.clear();
+
+    var answer =
+        (PartitionsAltered) controller.ask(new AlterPartitions(List.of(good, good, alone)));
+
+    assertEquals(
+        List.of(ErrorCode.NONE, ErrorCode.INVALID_UPDATE_VERSION, ErrorCode.NONE),
+        answer.answers().stream().map(ControllerResponse::error).toList());
+    assertEquals(List.of(2), controller.batches.stream().map(List::size).toList());
+  }
+
+  @Test
+  void a_batch_with_too_many_proposals_changes_nothing() {
+    var batch = new AlterPartitions(Collections.nCopies(AlterPartitions.MAX_PROPOSALS + 1, good));
+    controller.batches.clear();
+
+    assertEquals(ErrorCode.INVALID_REQUEST, controller.error(batch));
+    assertEquals(List.of(), controller.batches);
   }
 
   private AlterPartition withEpochs(int leaderEpochs, int partitionEpochs) {

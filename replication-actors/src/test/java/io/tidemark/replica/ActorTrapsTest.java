@@ -104,8 +104,7 @@ class ActorTrapsTest {
                 new TailCache.Budget(1 << 20),
                 () -> diskFull,
                 () -> Long.MAX_VALUE),
-            (partition, id, replyTo) ->
-                replyTo.tell(new ReplicaMessage.Located(partition, id, peer.getRef(), 0)),
+            (id, request) -> peer.getRef().tell(request),
             new LocalReplicas(),
             broker.getRef(),
             PartitionId::toString,

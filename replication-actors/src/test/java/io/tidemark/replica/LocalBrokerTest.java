@@ -91,7 +91,7 @@ class LocalBrokerTest {
                         new TailCache.Budget(1 << 20),
                         () -> null,
                         () -> Long.MAX_VALUE),
-                    (partition, id, replyTo) -> {},
+                    (id, request) -> {},
                     replicas,
                     node.getRef(),
                     PartitionId::toString,

@@ -125,6 +125,10 @@ public final class PartitionStory implements Story {
   }
 
   private static String describe(ReplicaRequest<?> request) {
+    if (request.equals(
+        OffsetsForLeaderEpochRequest.wakeUp(request.partition(), request.leaderEpoch()))) {
+      return "wake up";
+    }
     return request instanceof OffsetsForLeaderEpochRequest ask
         ? "where does epoch " + ask.epoch() + " end?"
         : describe((FetchRequest) request);

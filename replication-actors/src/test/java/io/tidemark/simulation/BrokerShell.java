@@ -16,6 +16,7 @@ import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.CatchUpScheduler;
 import io.tidemark.replication.CleanerTurn;
 import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.RetryPacer;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
 import io.tidemark.simulation.Scheduler.Kind;
@@ -26,6 +27,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -72,7 +74,8 @@ final class BrokerShell {
             new CatchUpScheduler(sim.shape.catchUps()),
             new CatchUpScheduler(sim.shape.catchUps()),
             new CleanerTurn(sim.compaction.sizes()),
-            new TokenBucket(0));
+            new TokenBucket(0),
+            new RetryPacer());
     this.core =
         sim.rules.broker(
             new BrokerCore.Setup(
@@ -285,18 +288,19 @@ final class BrokerShell {
                         }));
           }
         };
-    if (request instanceof ControllerRequest.AlterPartition alter
-        && sim.faults.partitions().delays(sim.node(to), alter, delivery)) {
+    List<ControllerRequest.AlterPartition> proposals =
+        request instanceof ControllerRequest.AlterPartitions batch ? batch.proposals() : List.of();
+    if (proposals.stream()
+        .anyMatch(it -> sim.faults.partitions().delays(sim.node(to), it, delivery))) {
       return;
     }
     sim.network.send(node.id, to, request, delivery);
-    if (request instanceof ControllerRequest.AlterPartition alter) {
-      Runnable before =
-          proposed.put(alter.partition(), () -> sim.network.echo(node.id, to, request, delivery));
-      if (before != null) {
-        before.run();
-      }
-    }
+    Runnable echo = () -> sim.network.echo(node.id, to, request, delivery);
+    proposals.stream()
+        .map(it -> proposed.put(it.partition(), echo))
+        .filter(Objects::nonNull)
+        .distinct()
+        .forEach(Runnable::run);
   }
 
   void proposeIsr(ReplicaShell replica, ReplicaEffect.ProposeIsr propose) {

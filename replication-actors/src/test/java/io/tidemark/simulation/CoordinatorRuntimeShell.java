@@ -107,7 +107,7 @@ final class CoordinatorRuntimeShell {
         if (sim.trace.isLive()) {
           sim.trace.note(report.message());
         }
-      } else if (!(effect instanceof CoordinatorRuntimeEffect.ForgetReplica)) {
+      } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }
     }

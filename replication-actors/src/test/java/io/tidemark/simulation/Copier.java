@@ -288,7 +288,7 @@ final class Copier implements SimProducer.Shell {
         addPartitions(begun.producer(), sim.now + TIMEOUT.toNanos());
       } else if (effect instanceof TransactionEffect.Begun begun) {
         write(begun.producer());
-      } else if (!(effect instanceof TransactionEffect.ForgetReplica)) {
+      } else {
         ended(effect);
       }
     }

@@ -61,9 +61,13 @@ final class LeaderMutants {
   static final class StaleAlterPartition extends Rules {
     @Override
     ControllerRequest controllerRequest(QuorumShell controller, ControllerRequest request) {
-      if (!(request instanceof AlterPartition alter)) {
-        return request;
-      }
+      return request instanceof ControllerRequest.AlterPartitions batch
+          ? new ControllerRequest.AlterPartitions(
+              batch.proposals().stream().map(it -> renewed(controller, it)).toList())
+          : request;
+    }
+
+    private static AlterPartition renewed(QuorumShell controller, AlterPartition alter) {
       PartitionState state = controller.image().partition(alter.partition());
       return state == null || alter.partitionEpoch() >= state.partitionEpoch()
           ? alter

@@ -90,7 +90,9 @@ final class ReplicaShell {
         Kind.LOCAL,
         "retention",
         () -> {
-          give(new ReplicaInput.CheckRetention(sim.now / MS));
+          if (core.checksRetention()) {
+            give(new ReplicaInput.CheckRetention(sim.now / MS));
+          }
           checkRetention();
         });
   }
@@ -200,7 +202,7 @@ final class ReplicaShell {
       if (sim.trace.isLive()) {
         sim.trace.note(node + " " + partition.partition() + ": " + report.message());
       }
-    } else if (!(effect instanceof ReplicaEffect.ForgetPeer)) {
+    } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
@@ -280,6 +282,8 @@ final class ReplicaShell {
           ReplicaShell asked = sim.replicaAt(to, partition);
           if (asked != null) {
             asked.asked(send.request(), response -> reply(to, send.requestId(), response));
+          } else if (sim.node(to).isUp()) {
+            reply(to, send.requestId(), ReplicaCore.refusedWithoutReplica(send.request()));
           }
         });
   }

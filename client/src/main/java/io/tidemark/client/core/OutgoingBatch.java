@@ -17,7 +17,6 @@ final class OutgoingBatch {
   RecordBatchBuilder builder;
   ByteBuffer bytes;
   long latestRequestId = -1;
-  int sentTo = -1;
 
   /** Number of sends. The results of earlier attempts are unknown. */
   int attempts;

@@ -1,7 +1,6 @@
 package io.tidemark.client.core;
 
 import io.tidemark.client.core.ProducerEffect.Failed;
-import io.tidemark.client.core.ProducerEffect.ForgetReplica;
 import io.tidemark.client.core.ProducerEffect.SendBatch;
 import io.tidemark.client.core.ProducerEffect.Succeeded;
 import io.tidemark.common.Acks;
@@ -14,7 +13,6 @@ import io.tidemark.record.RecordBatchBuilder;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -253,7 +251,7 @@ final class PartitionQueue {
   private void transmit(OutgoingBatch batch, PartitionId id, long now, List<ProducerEffect> out) {
     batch.latestRequestId = requestIds.getAsLong();
     batch.sentAt = now;
-    batch.sentTo = leaderId;
+
     batch.attempts++;
     byRequest.put(batch.latestRequestId, batch);
     out.add(
@@ -362,20 +360,11 @@ final class PartitionQueue {
       fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, timedOut(), out);
     }
     failWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
-    boolean lost = false;
-    for (Iterator<OutgoingBatch> all = inFlight.iterator(); all.hasNext() && !lost; ) {
-      OutgoingBatch batch = all.next();
-      if (!resend
-          && !batch.isWritten()
-          && now - batch.sentAt >= settings.requestTimeout().toNanos()) {
-        lost = true;
-        out.add(new ForgetReplica(partition, batch.sentTo));
-      }
-    }
     if (settings.acks() == Acks.NONE) {
       releaseUnanswered(now, out);
     } else {
-      resend |= lost;
+      long late = now - settings.requestTimeout().toNanos();
+      resend |= inFlight.stream().anyMatch(batch -> !batch.isWritten() && batch.sentAt <= late);
     }
     dropIdentity();
   }

@@ -13,9 +13,6 @@ public sealed interface ProducerEffect {
   record SendBatch(long requestId, int leaderId, ProduceRequest request)
       implements ProducerEffect {}
 
-  /** A broker answered late or not at all: find its replica again before the next send. */
-  record ForgetReplica(int partition, int brokerId) implements ProducerEffect {}
-
   record AskTopic() implements ProducerEffect {}
 
   record AskProducerId() implements ProducerEffect {}

@@ -428,7 +428,7 @@ public class ReaderCore {
     if (outstanding && now >= sendAt) {
       outstanding = false;
       isLate = true;
-      out.add(new ReaderEffect.ForgetReplica(askedBroker));
+
       if (askedPreferred()) {
         dropPreferred(now);
       }

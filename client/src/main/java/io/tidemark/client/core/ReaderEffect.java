@@ -16,8 +16,6 @@ public sealed interface ReaderEffect {
    */
   record AskTopic(boolean routine) implements ReaderEffect {}
 
-  record ForgetReplica(int broker) implements ReaderEffect {}
-
   /** The requested records. Empty when none arrived within the fetch's wait time. */
   record Deliver(FetchResponse response, int broker) implements ReaderEffect {}
 

@@ -6,7 +6,6 @@ import io.tidemark.client.core.TransactionEffect.AskGroup;
 import io.tidemark.client.core.TransactionEffect.AskTopic;
 import io.tidemark.client.core.TransactionEffect.Begun;
 import io.tidemark.client.core.TransactionEffect.Committed;
-import io.tidemark.client.core.TransactionEffect.ForgetReplica;
 import io.tidemark.client.core.TransactionEffect.Unknown;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
@@ -215,11 +214,9 @@ public final class TransactionCore {
     if (leader == null || now < sendAt) {
       return;
     }
+    // A repetition keeps the ID, so that a slow coordinator's answer to an earlier attempt counts.
     if (asked == null) {
       requestId++;
-    } else {
-      // The ID stays, so that a slow coordinator's answer to an earlier attempt counts.
-      out.add(new ForgetReplica(asked.broker(), asked.partition()));
     }
     asked = leader;
     attempts++;

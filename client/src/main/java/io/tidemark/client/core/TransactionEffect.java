@@ -3,7 +3,6 @@ package io.tidemark.client.core;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CoordinatorRequest;
 import io.tidemark.protocol.GroupRequest;
-import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TransactionalProducer;
 
 /** An action that a {@link TransactionCore} requests. */
@@ -15,9 +14,6 @@ public sealed interface TransactionEffect {
       implements TransactionEffect {}
 
   record AskGroup(long requestId, int broker, GroupRequest request) implements TransactionEffect {}
-
-  /** The coordinator did not answer: find its replica again before the next request. */
-  record ForgetReplica(int broker, PartitionId partition) implements TransactionEffect {}
 
   /** The end of a call. */
   sealed interface Result extends TransactionEffect {}

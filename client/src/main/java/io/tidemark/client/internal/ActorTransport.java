@@ -7,6 +7,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
+import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
@@ -21,9 +22,11 @@ public final class ActorTransport implements BrokerTransport {
   private static final String ABSENT = "no broker runs at %s; its node may be starting or stopping";
 
   private final BrokerActors brokers;
+  private final DataChannels channels;
 
   public ActorTransport(ActorSystem<?> system) {
     this.brokers = new BrokerActors(system);
+    this.channels = DataChannels.get(system);
   }
 
   @Override
@@ -44,8 +47,8 @@ public final class ActorTransport implements BrokerTransport {
   }
 
   @Override
-  public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
-    return false;
+  public void tellReplica(String address, ReplicaMessage.Ask ask) {
+    channels.ask(address, ask);
   }
 
   /**

@@ -18,6 +18,6 @@ public interface BrokerTransport {
   <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout);
 
-  /** Returns false, and sends nothing, when the request must go to the replica's own actor. */
-  boolean tellReplica(String address, ReplicaMessage.Ask ask);
+  /** Sends a request to the broker's replica of its partition. */
+  void tellReplica(String address, ReplicaMessage.Ask ask);
 }

@@ -68,7 +68,7 @@ public final class ClientPortTransport implements BrokerTransport {
 
   /** A lost connection answers at once, so that the retry need not wait for a timeout. */
   @Override
-  public boolean tellReplica(String address, ReplicaMessage.Ask ask) {
+  public void tellReplica(String address, ReplicaMessage.Ask ask) {
     boolean mayRetry = !(ask.request() instanceof ProduceRequest it && it.acks() == Acks.NONE);
     pending
         .ask(to(address), ask)
@@ -83,7 +83,6 @@ public final class ClientPortTransport implements BrokerTransport {
                 ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
               }
             });
-    return true;
   }
 
   private static String lost(String address, Throwable failure) {

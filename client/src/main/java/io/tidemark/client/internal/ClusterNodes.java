@@ -7,6 +7,7 @@ import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
+import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The addresses of a cluster's brokers, and how clients on any node send them requests. */
 public final class ClusterNodes {
@@ -84,8 +86,21 @@ public final class ClusterNodes {
     transport.tell(address, message);
   }
 
-  BrokerTransport transport() {
-    return transport;
+  /**
+   * Sends a request to a broker's replica of its partition.
+   *
+   * @param address null when it is unknown. The request is then refused, so that its sender asks
+   *     for newer metadata
+   */
+  public void tellReplica(@Nullable String address, ReplicaMessage.Ask ask) {
+    if (address != null) {
+      transport.tellReplica(address, ask);
+    } else {
+      var refusal =
+          ask.request()
+              .refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the broker's address is unknown");
+      ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), refusal));
+    }
   }
 
   /**

@@ -11,7 +11,6 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.channel.DataChannels;
 import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
@@ -21,6 +20,7 @@ import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -127,8 +127,9 @@ public final class SessionClient {
     private final ClusterNodes nodes;
     private final String topic;
     private final SessionCore core;
-    private final ReplicaRefs replicas;
+
     private final long origin = System.nanoTime();
+    private Map<Integer, String> brokers = Map.of();
 
     /** Null while no tick is scheduled. */
     private Duration tick;
@@ -143,8 +144,6 @@ public final class SessionClient {
       this.nodes = nodes;
       this.topic = setup.topic();
       this.core = new SessionCore(setup, this);
-      this.replicas =
-          new ReplicaRefs(nodes, DataChannels.get(context.getSystem()), context.getSelf().narrow());
     }
 
     @Override
@@ -154,7 +153,6 @@ public final class SessionClient {
           .onMessage(Wake.class, wake -> flush())
           .onMessage(Tick.class, this::onTick)
           .onMessage(TopicDescribed.class, this::onDescribed)
-          .onMessage(ReplicaMessage.Located.class, this::onLocated)
           .onSignal(PostStop.class, this::onPostStop)
           .build();
     }
@@ -166,14 +164,14 @@ public final class SessionClient {
 
     private Behavior<Object> onTick(Tick due) {
       tick = null;
-      replicas.findWaiting();
+
       core.timePassed(now());
       return flush();
     }
 
     private Behavior<Object> onDescribed(TopicDescribed described) {
       if (described.error() == ErrorCode.NONE) {
-        replicas.described(described);
+        brokers = described.brokers();
       }
       core.described(
           new SessionCore.Described(
@@ -182,11 +180,6 @@ public final class SessionClient {
               described.maxBatchBytes(),
               described.partitions()),
           now());
-      return this;
-    }
-
-    private Behavior<Object> onLocated(ReplicaMessage.Located located) {
-      replicas.located(located);
       return this;
     }
 
@@ -214,9 +207,8 @@ public final class SessionClient {
 
     @Override
     public void send(int broker, long requestId, SessionRequest request) {
-      replicas.send(
-          broker,
-          request.partition(),
+      nodes.tellReplica(
+          brokers.get(broker),
           new ReplicaMessage.Ask(requestId, request, getContext().getSelf().narrow()));
     }
 

@@ -157,9 +157,8 @@ class PreferredReadReplicaTest {
     theLeaderNamesAPreferredReadReplica();
     now += 3_000 * MS;
 
-    List<ReaderEffect> after = takeFetch(reader.timePassed(now));
+    takeFetch(reader.timePassed(now));
 
-    assertTrue(after.contains(new ReaderEffect.ForgetReplica(CLOSER)));
     assertEquals(LEADER, asked.broker());
   }
 

@@ -12,7 +12,6 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.core.ProducerEffect.AskProducerId;
 import io.tidemark.client.core.ProducerEffect.Failed;
 import io.tidemark.client.core.ProducerEffect.Flushed;
-import io.tidemark.client.core.ProducerEffect.ForgetReplica;
 import io.tidemark.client.core.ProducerEffect.SendBatch;
 import io.tidemark.client.core.ProducerEffect.Succeeded;
 import io.tidemark.common.Acks;
@@ -163,13 +162,12 @@ class ProducerCoreTest {
   }
 
   @Test
-  void a_request_timeout_makes_the_producer_look_up_the_replica_and_resend() {
+  void a_request_timeout_makes_the_producer_resend() {
     producer.sendEach(1);
     producer.sent();
 
     producer.pass(5_000);
 
-    assertEquals(List.of(new ForgetReplica(0, 1)), producer.take(ForgetReplica.class));
     assertEquals(List.of(1), sequences(producer.sent()));
   }
 

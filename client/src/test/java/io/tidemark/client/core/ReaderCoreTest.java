@@ -193,7 +193,6 @@ class ReaderCoreTest {
 
     List<ReaderEffect> after = reader.timePassed(3_000 * MS);
 
-    assertTrue(after.contains(new ReaderEffect.ForgetReplica(1)));
     assertEquals(5, offsetIn(after));
   }
 

@@ -28,7 +28,6 @@ import io.tidemark.quorum.QuorumMember;
 import io.tidemark.security.RequestCount;
 import io.tidemark.security.RequestGate;
 import io.tidemark.security.SecuritySettings;
-import io.tidemark.wire.BrokerActors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -120,7 +119,7 @@ public final class Node implements Extension {
     this.replicas = new NodeReplicas(system, settings, storage, view, gate);
     Proxies.forArtery(system);
     this.liveness = new Liveness(Connections.get(system), this::resolve, this::peerDied);
-    DataChannels.get(system).listen(new PeerRequests(replicas.running()::find, view::image));
+    DataChannels.get(system).listen(replicas.peers()::received);
     this.clientPorts = new ClientPorts(system);
 
     this.actor =
@@ -146,7 +145,7 @@ public final class Node implements Extension {
                 address,
                 client,
                 replicas.running(),
-                new PeerLookup(new BrokerActors(system), view::image)));
+                replicas.peers()));
     view.observe(standbys);
     // Until it has registered, this node may have no ACLs, or old ones.
     clientPorts.serve(
@@ -342,7 +341,7 @@ public final class Node implements Extension {
         this::controllerMoved,
         settings.voters().size(),
         settings.groups(),
-        new PeerLookup(new BrokerActors(system), view::image),
+        replicas.peers(),
         gate,
         reason -> refusal.completeAsync(() -> reason, system.executionContext()));
   }
@@ -362,6 +361,7 @@ public final class Node implements Extension {
     if (broker != null && view.isRegistered(newer)) {
       disk.compareWith(newer, broker);
     }
+    replicas.peers().connectToOthers(settings.brokerId());
     reportReady();
   }
 

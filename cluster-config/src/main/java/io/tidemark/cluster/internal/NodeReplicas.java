@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import io.tidemark.channel.DataChannels;
 import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
@@ -16,7 +17,6 @@ import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
 import io.tidemark.replication.Throttle;
 import io.tidemark.security.RequestGate;
-import io.tidemark.wire.BrokerActors;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
@@ -38,6 +38,7 @@ final class NodeReplicas {
   private final TailCache.Budget cache;
   private final Throttle throttle;
   private final LocalReplicas running = new LocalReplicas();
+  private final PeerRequests peers;
 
   /** Null before the start and after the hand-over. */
   private volatile ReplicaShards shards;
@@ -53,9 +54,14 @@ final class NodeReplicas {
     this.storage = storage;
     this.view = view;
     this.gate = gate;
+    this.peers = new PeerRequests(DataChannels.get(system), running, view::image, gate);
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
     this.throttle =
         SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors());
+  }
+
+  PeerRequests peers() {
+    return peers;
   }
 
   LocalReplicas running() {
@@ -117,7 +123,7 @@ final class NodeReplicas {
             settings.replication(),
             throttle,
             place(settings.journal()),
-            new PeerLookup(new BrokerActors(system), view::image),
+            peers,
             running,
             broker,
             partition -> view.image().nameOf(partition),

@@ -21,7 +21,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.actor.LocalReplicas;
-import io.tidemark.replica.actor.PeerLocator;
+import io.tidemark.replica.actor.RemoteReplicas;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ public final class Standbys implements NodeObserver {
       String address,
       TidemarkClient client,
       LocalReplicas replicas,
-      PeerLocator locator) {}
+      RemoteReplicas remote) {}
 
   private record Hosted(String dispatcher, Function<StateHost, ReplicatedState> state) {}
 
@@ -195,7 +195,7 @@ public final class Standbys implements NodeObserver {
             node.self(),
             firstRequestId -> new Standby(core, firstRequestId),
             (request, answer) -> node.replicas().ask(request, true, answer::accept),
-            node.locator(),
+            node.remote(),
             (request, answer) -> {
               throw new IllegalArgumentException("a standby does not ask the controller");
             },

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.Address;
-import akka.actor.testkit.typed.javadsl.TestInbox;
-import akka.actor.typed.ActorRef;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.MetadataRecord;
@@ -19,22 +17,14 @@ class PeerRequestsTest {
   private static final FetchRequest OF_SECOND =
       new FetchRequest(2, 0, null, 0, 1, new PartitionId(ID, 0), 0, 0, 0, -1, 0, 1, 0, "");
 
-  private final ActorRef<?> replica = TestInbox.create("replica").getRef();
-  private final PeerRequests requests =
-      new PeerRequests(
-          partition -> replica,
-          () ->
-              MetadataImage.EMPTY.apply(
-                  0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0)));
+  private static final MetadataImage IMAGE =
+      MetadataImage.EMPTY.apply(
+          0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0));
 
   @Test
-  void a_request_reaches_only_the_replica_of_its_partition() {
-    assertTrue(requests.admits(SECOND, replica, OF_SECOND));
-    assertFalse(requests.admits(SECOND, TestInbox.create("other").getRef(), OF_SECOND));
-  }
-
-  @Test
-  void a_node_cannot_fetch_as_another_broker() {
-    assertFalse(requests.admits(new Address("akka", "shop", "third", 1), replica, OF_SECOND));
+  void a_node_fetches_only_as_its_own_broker() {
+    assertFalse(PeerRequests.isOfOtherBroker(OF_SECOND, SECOND, IMAGE));
+    assertTrue(
+        PeerRequests.isOfOtherBroker(OF_SECOND, new Address("akka", "shop", "third", 1), IMAGE));
   }
 }

@@ -27,10 +27,15 @@ import java.util.function.Consumer;
 
 /**
  * Watches the cluster from one node, for its metrics and its dashboard. It asks all nodes for their
- * reports every five seconds, and more often while somebody looks. Thread-safe.
+ * reports every five seconds for each thousand partitions, and more often while somebody looks.
+ * Thread-safe.
  */
 public final class ClusterWatch implements Extension {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /** A report names each replica. So a larger cluster is asked less often, at the same cost. */
+  private static final int PARTITIONS_FOR_AN_INTERVAL = 1_000;
+
   private static final Duration FRESH = Duration.ofMillis(300);
 
   private static final ExtensionId<ClusterWatch> ID =
@@ -53,6 +58,9 @@ public final class ClusterWatch implements Extension {
   private final Map<History.Kind, Long> counts = new ConcurrentHashMap<>();
   private int controller = -1;
   private long seenOffset;
+
+  /** Since the last regular request. Only one run of the timer uses it at a time. */
+  private int intervals;
 
   private ClusterWatch(ActorSystem<?> system) {
     this.node = Node.of(Tidemark.get(system).system());
@@ -83,7 +91,14 @@ public final class ClusterWatch implements Extension {
         .subscribe(Adapter.toClassic(changes), MetadataChange.class);
     system
         .scheduler()
-        .scheduleWithFixedDelay(Duration.ZERO, INTERVAL, snapshot::get, system.executionContext());
+        .scheduleWithFixedDelay(Duration.ZERO, INTERVAL, this::refresh, system.executionContext());
+  }
+
+  private void refresh() {
+    if (++intervals * PARTITIONS_FOR_AN_INTERVAL >= node.broker().image().partitions().size()) {
+      intervals = 0;
+      snapshot.get();
+    }
   }
 
   /** Starts to watch at the first call. */

@@ -29,7 +29,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica;
-import io.tidemark.replica.actor.PeerLocator;
+import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.replica.actor.ReplicaNotice;
 import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
 import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
@@ -42,7 +42,6 @@ import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
 import io.tidemark.wire.BrokerMessage.DescribeReplica;
 import io.tidemark.wire.BrokerMessage.DescribeTopic;
-import io.tidemark.wire.BrokerMessage.FindReplica;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.wire.BrokerMessage.ListTopics;
 import io.tidemark.wire.Callers;
@@ -124,7 +123,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       Consumer<String> controllerObserver,
       int voters,
       GroupSettings groups,
-      PeerLocator locator,
+      RemoteReplicas remote,
       RequestGate gate,
       Consumer<String> refused) {}
 
@@ -180,7 +179,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                     self,
                     id -> new CoordinatorRuntime(self, CoordinatorKinds.all(setup.groups()), id),
                     (request, answer) -> running.ask(request, true, answer::accept),
-                    setup.locator(),
+                    setup.remote(),
                     (request, answer) -> broker.tell(new Control(request, answer::accept)),
                     running::limitCompaction)),
             "coordinators");
@@ -199,7 +198,6 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
         .onMessage(ControllerMoved.class, this::onControllerMoved)
         .onMessage(DescribeTopic.class, this::onDescribeTopic)
         .onMessage(ListTopics.class, this::onListTopics)
-        .onMessage(FindReplica.class, this::onFindReplica)
         .onMessage(DescribeReplica.class, this::onDescribeReplica)
         .onMessage(AskController.class, this::onAskController)
         .onMessage(AskGroup.class, this::onAskGroup)
@@ -234,7 +232,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private Behavior<BrokerMessage> onImageChanged(ImageChanged changed) {
     imageObserver.accept(changed.image());
     coordinators.tell(new CoordinatorRuntimeActor.ImageChanged(changed.image()));
-    return run(new BrokerInput.MetadataChanged(changed.image()));
+    return run(new BrokerInput.MetadataChanged(changed.change()));
   }
 
   private Behavior<BrokerMessage> onControllerMoved(ControllerMoved moved) {
@@ -272,14 +270,6 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onAskCoordinator(ReplicaNotice.AskCoordinator ask) {
     coordinators.tell(new CoordinatorRuntimeActor.Asked(ask.request(), ask.answer()));
-    return this;
-  }
-
-  private Behavior<BrokerMessage> onFindReplica(FindReplica find) {
-    // Only the broker may restart a replica whose log has failed.
-    if (find.brokerId() == self && core.mayStart(find.partition())) {
-      replicas.tell(find.partition(), new ReplicaMessage.Locate(find.replyTo()));
-    }
     return this;
   }
 

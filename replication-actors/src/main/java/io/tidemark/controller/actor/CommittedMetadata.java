@@ -22,7 +22,7 @@ final class CommittedMetadata {
   private final ActorContext<ReplicaMessage> context;
   private final QuorumCore quorum;
   private final LogAccess log;
-  private final Consumer<MetadataImage> observer;
+  private final Consumer<MetadataChange> observer;
   private MetadataImage image = MetadataImage.EMPTY;
   private boolean reading;
 
@@ -30,7 +30,7 @@ final class CommittedMetadata {
       ActorContext<ReplicaMessage> context,
       QuorumCore quorum,
       LogAccess log,
-      Consumer<MetadataImage> observer) {
+      Consumer<MetadataChange> observer) {
     this.context = context;
     this.quorum = quorum;
     this.log = log;
@@ -63,16 +63,16 @@ final class CommittedMetadata {
   void wasRead(ByteBuffer batches) {
     reading = false;
     MetadataChange change = MetadataFeed.change(image, batches, quorum.highWatermark());
-    becomes(change.after());
+    apply(change);
     context.getSystem().classicSystem().getEventStream().publish(change);
   }
 
   void load(LogSnapshot snapshot) {
-    becomes(MetadataSnapshot.load(snapshot.content(), snapshot.endOffset()));
+    apply(MetadataChange.to(MetadataSnapshot.load(snapshot.content(), snapshot.endOffset())));
   }
 
-  private void becomes(MetadataImage newer) {
-    image = newer;
-    observer.accept(newer);
+  private void apply(MetadataChange change) {
+    image = change.after();
+    observer.accept(change);
   }
 }

@@ -20,6 +20,7 @@ import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.Voter;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataFeed;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.MetadataSnapshot;
@@ -66,7 +67,11 @@ import java.util.function.Supplier;
  */
 public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   /** Tells this node's broker the metadata that this node has applied. */
-  public record ImageChanged(MetadataImage image) implements BrokerMessage.Local {}
+  public record ImageChanged(MetadataChange change) implements BrokerMessage.Local {
+    public MetadataImage image() {
+      return change.after();
+    }
+  }
 
   /**
    * Tells this node's broker which node leads the controller quorum.
@@ -463,10 +468,10 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     }
   }
 
-  private void imageChanged(MetadataImage newer) {
-    setup.voters().accept(quorum.voters(), newer);
+  private void imageChanged(MetadataChange change) {
+    setup.voters().accept(quorum.voters(), change.after());
     setup.broker().tell(new VotersKnown(quorum.voters()));
-    setup.broker().tell(new ImageChanged(newer));
+    setup.broker().tell(new ImageChanged(change));
   }
 
   private void notifyBroker(int leader) {

@@ -20,7 +20,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
-import io.tidemark.replica.actor.PeerLocator;
+import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
@@ -54,21 +54,19 @@ public final class CoordinatorRuntimeActor
    * @param self the broker's ID
    * @param core creates the core from its first request ID
    * @param replicas asks a replica of this broker with an internal request; always answers
-   * @param locator finds the replicas of other brokers
+   * @param remote asks the replicas of other brokers
    * @param compactionLimits passes a limit to a replica of this broker
    */
   public record Setup(
       int self,
       LongFunction<CoordinatorCore> core,
       BiConsumer<ReplicaRequest<?>, Consumer<Response>> replicas,
-      PeerLocator locator,
+      RemoteReplicas remote,
       BiConsumer<ControllerRequest, Consumer<Response>> controller,
       BiConsumer<PartitionId, Long> compactionLimits) {}
 
   private record Answered(long requestId, Response response)
       implements Command, DeadLetterSuppression {}
-
-  private record Located(ReplicaMessage.Located located) implements Command {}
 
   private record Failed(Throwable cause) implements Command {}
 
@@ -80,7 +78,7 @@ public final class CoordinatorRuntimeActor
   private final TimerScheduler<Command> timers;
   private final Setup setup;
   private final CoordinatorCore core;
-  private final RemoteLeaders leaders;
+
   private final ActorRef<ReplicaMessage.Reply> replies;
 
   /** Survives a restart of the actor, because it is not sent again. */
@@ -101,11 +99,7 @@ public final class CoordinatorRuntimeActor
     this.image = image;
     // Answers from before a restart must not match a new request.
     this.core = setup.core().apply(System.nanoTime() - ORIGIN);
-    this.leaders =
-        new RemoteLeaders(
-            setup.locator(),
-            context.getSystem(),
-            context.messageAdapter(ReplicaMessage.Located.class, Located::new));
+
     this.replies =
         context.messageAdapter(
             ReplicaMessage.Reply.class, it -> new Answered(it.requestId(), it.response()));
@@ -132,7 +126,6 @@ public final class CoordinatorRuntimeActor
         .onMessage(Failed.class, this::onFailed)
         .onMessage(Tick.class, this::onTick)
         .onMessage(ImageChanged.class, this::onImageChanged)
-        .onMessage(Located.class, this::onLocated)
         .onSignal(
             PreRestart.class,
             signal -> {
@@ -146,13 +139,8 @@ public final class CoordinatorRuntimeActor
     if (changed.image().nextOffset() > image.get().nextOffset()) {
       image.set(changed.image());
     }
-    leaders.imageChanged(changed.image());
-    return perform(core().imageChanged(changed.image()));
-  }
 
-  private Behavior<Command> onLocated(Located found) {
-    leaders.located(found.located());
-    return this;
+    return perform(core().imageChanged(changed.image()));
   }
 
   private Behavior<Command> onDrain(Drain drain) {
@@ -196,10 +184,10 @@ public final class CoordinatorRuntimeActor
     if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == setup.self()) {
       setup.replicas().accept(send.request(), answerTo(send.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
-      leaders.send(
-          send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
-    } else if (effect instanceof CoordinatorRuntimeEffect.ForgetReplica forget) {
-      leaders.forget(forget.broker(), forget.partition());
+      setup
+          .remote()
+          .ask(send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
+
     } else if (effect instanceof CoordinatorRuntimeEffect.AskController ask) {
       setup.controller().accept(ask.request(), answerTo(ask.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {

@@ -22,6 +22,9 @@ final class Markers {
   private final List<Runnable> retries = new ArrayList<>();
   private final Map<UUID, Integer> partitionCounts = new HashMap<>();
 
+  /** Null when the counts have them. They are read only when a transaction needs them. */
+  private Collection<TopicPartitions> newerTopics;
+
   /**
    * @param written called when a transaction needs no further markers
    */
@@ -32,8 +35,7 @@ final class Markers {
   }
 
   void topicsChanged(Collection<TopicPartitions> topics) {
-    partitionCounts.clear();
-    topics.forEach(topic -> partitionCounts.put(topic.id(), topic.count()));
+    newerTopics = topics;
   }
 
   /**
@@ -41,6 +43,11 @@ final class Markers {
    * needs no marker.
    */
   boolean exists(PartitionId id) {
+    if (newerTopics != null) {
+      partitionCounts.clear();
+      newerTopics.forEach(topic -> partitionCounts.put(topic.id(), topic.count()));
+      newerTopics = null;
+    }
     return id.partition() >= 0 && id.partition() < partitionCounts.getOrDefault(id.topicId(), 0);
   }
 

@@ -18,7 +18,6 @@ import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
@@ -81,8 +80,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
-  private record LocatePeers() implements ReplicaMessage.Local {}
-
   private record CheckRetention() implements ReplicaMessage.Local {}
 
   private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
@@ -95,7 +92,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    *
    * @param self the broker's ID
    * @param throttle shared by all replicas
-   * @param locator finds replicas on other brokers
    * @param running the registry of running replicas
    * @param broker this node's broker, which forwards requests to the controller
    * @param names readable names of partitions
@@ -106,13 +102,12 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       ReplicaSettings settings,
       Throttle throttle,
       LogAccess.Place place,
-      PeerLocator locator,
+      RemoteReplicas remote,
       LocalReplicas running,
       ActorRef<BrokerMessage> broker,
       Function<PartitionId, String> names,
       RequestGate gate) {}
 
-  private static final Duration LOCATE_AGAIN = Duration.ofMillis(200);
   private static final Duration WITHOUT_RECORDS = Duration.ofSeconds(1);
 
   private final Node node;
@@ -120,7 +115,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final TimerScheduler<ReplicaMessage> timers;
   private final ReplicaCore core;
   private final LogAccess log;
-  private final Peers peers;
+
   private final DataChannels channels;
   private final PendingRequests pendingRequests;
   private final FetchResponder reads;
@@ -128,8 +123,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final ReplicaOffsets offsets;
   private final DelayedWakeUps wakeUps;
   private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAnswers;
-  private long unansweredFetch = -1;
-  private int unansweredLeader;
+
   private boolean removed;
 
   private PartitionReplica(
@@ -146,7 +140,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.wakeUps = new DelayedWakeUps(core);
     this.channels = DataChannels.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
-    this.peers = new Peers(partition, node.locator(), context.getSelf(), channels);
+
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.controllerAnswers =
         context.messageAdapter(
@@ -161,8 +155,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         new FetchResponder(
             context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
     this.offsets = node.running().enter(partition, context.getSelf());
-    timers.startTimerWithFixedDelay(
-        new CheckRetention(), Duration.ofMillis(node.settings().retentionCheckMs()));
   }
 
   public static Behavior<ReplicaMessage> create(Node node, PartitionId partition) {
@@ -193,10 +185,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(
             LocalReplicas.LimitCompaction.class,
             it -> run(new ReplicaInput.LimitCompaction(it.offset())))
-        .onMessage(ReplicaMessage.Locate.class, this::onLocate)
         .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
-        .onMessage(ReplicaMessage.Located.class, this::onLocated)
-        .onMessage(LocatePeers.class, this::onLocatePeers)
         .onMessage(TakeView.class, this::onTakeView)
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(Stop.class, this::onStop)
@@ -255,9 +244,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
           WITHOUT_RECORDS);
       return this;
     }
-    if (reply.requestId() == unansweredFetch) {
-      unansweredFetch = -1;
-    }
+
     return run(new ReplicaInput.Answered(reply.requestId(), reply.response()));
   }
 
@@ -277,15 +264,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       node.broker().tell(new DamageFound(partition, failure));
     }
     return run(new ReplicaInput.Cleaned(step.progress(), failure, log.disk()));
-  }
-
-  private Behavior<ReplicaMessage> onLocate(ReplicaMessage.Locate locate) {
-    locate
-        .replyTo()
-        .tell(
-            new ReplicaMessage.Located(
-                partition, node.self(), getContext().getSelf(), channels.port()));
-    return this;
   }
 
   /** A replica does not answer while it is recovering. */
@@ -311,28 +289,23 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  private Behavior<ReplicaMessage> onLocated(ReplicaMessage.Located located) {
-    peers.located(located);
-    return this;
-  }
-
-  private Behavior<ReplicaMessage> onLocatePeers(LocatePeers tick) {
-    if (peers.locateWaiting()) {
-      timers.startSingleTimer(tick, LOCATE_AGAIN);
-    }
-    return this;
-  }
-
   /** Applies metadata. A replica that is restarting gets it again later. */
   private Behavior<ReplicaMessage> onTakeView(TakeView take) {
     if (removed) {
       return this;
     }
     node.running().applies(partition, take.view().topic());
-    peers.viewChanged(take.view());
+
     wakeUps.all();
     node.broker().tell(new ViewTaken(partition, take.view()));
-    return run(new ReplicaInput.ViewChanged(take.view()));
+    run(new ReplicaInput.ViewChanged(take.view()));
+    if (!core.checksRetention()) {
+      timers.cancel(new CheckRetention());
+    } else if (!timers.isTimerActive(new CheckRetention())) {
+      timers.startTimerWithFixedDelay(
+          new CheckRetention(), Duration.ofMillis(node.settings().retentionCheckMs()));
+    }
+    return this;
   }
 
   private Behavior<ReplicaMessage> onControllerResponse(WrappedControllerResponse wrapped) {
@@ -431,8 +404,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       reads.answer(walk);
     } else if (effect instanceof ReplicaEffect.Send send) {
       send(send);
-    } else if (effect instanceof ReplicaEffect.ForgetPeer forget) {
-      peers.lost(forget.broker());
+
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       node.broker()
           .tell(
@@ -480,18 +452,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private void send(ReplicaEffect.Send send) {
-    if (send.request() instanceof FetchRequest) {
-      if (unansweredFetch >= 0 && unansweredLeader == send.to()) {
-        peers.lost(send.to());
-      }
-      unansweredFetch = send.requestId();
-      unansweredLeader = send.to();
-    }
-    peers.send(
-        send.to(),
-        new ReplicaMessage.Ask(send.requestId(), send.request(), getContext().getSelf().narrow()));
-    if (peers.isAnyoneWaiting()) {
-      timers.startSingleTimer(new LocatePeers(), LOCATE_AGAIN);
-    }
+    var ask =
+        new ReplicaMessage.Ask(send.requestId(), send.request(), getContext().getSelf().narrow());
+    node.remote().ask(send.to(), ask);
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.replica.actor;
 import io.tidemark.log.compaction.CleanerSizes;
 import io.tidemark.replication.CatchUpScheduler;
 import io.tidemark.replication.CleanerTurn;
+import io.tidemark.replication.RetryPacer;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
 
@@ -13,7 +14,8 @@ public final class SharedThrottle {
   /** A thread-safe {@link Throttle#at(long, int)}. */
   public static Throttle at(long bytesPerSecond, int processors) {
     return Throttle.at(bytesPerSecond, processors, LockedBucket::new, LockedScheduler::new)
-        .with(new LockedTurn());
+        .with(new LockedTurn())
+        .with(new LockedPacer());
   }
 
   private static final class LockedBucket extends TokenBucket {
@@ -50,6 +52,13 @@ public final class SharedThrottle {
     @Override
     public synchronized void leave(Object who) {
       super.leave(who);
+    }
+  }
+
+  private static final class LockedPacer extends RetryPacer {
+    @Override
+    public synchronized long reserve(int broker, long earliest) {
+      return super.reserve(broker, earliest);
     }
   }
 

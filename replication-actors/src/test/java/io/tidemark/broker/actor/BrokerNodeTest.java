@@ -13,6 +13,7 @@ import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.coordinator.group.GroupSettings;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
@@ -92,7 +93,7 @@ class BrokerNodeTest {
                     moved -> {},
                     1,
                     GroupSettings.DEFAULT,
-                    (partition, broker, replyTo) -> {},
+                    (broker, request) -> {},
                     new RequestGate(Authorizer.ALL, partition -> ""),
                     refused -> {})));
     broker.tell(new ControllerMoved(1, "host:1", controller.getRef()::tell));
@@ -123,30 +124,18 @@ class BrokerNodeTest {
   }
 
   @Test
-  void a_proposal_is_sent_once_since_its_leader_repeats_it_and_other_requests_are_repeated() {
-    TestProbe<ReplicaMessage.ControllerAnswered> requester = kit.createTestProbe();
+  void a_proposal_goes_to_the_controller_in_a_batch_and_its_leader_gets_its_own_answer() {
+    TestProbe<ReplicaMessage.ControllerAnswered> leader = kit.createTestProbe();
     AlterPartition proposal = new AlterPartition(PARTITION, 3, 5, 1, 1, List.of(), false);
-    broker.tell(new BrokerMessage.AskController(1, proposal, requester.getRef()));
-    broker.tell(
-        new BrokerMessage.AskController(
-            2, new ControllerRequest.InitProducerId(), requester.getRef()));
-    asked(AlterPartition.class);
-    asked(ControllerRequest.InitProducerId.class);
+    ControllerResponse answer = new ControllerResponse.Failed(ErrorCode.INELIGIBLE_REPLICA, "");
+    broker.tell(new BrokerMessage.AskController(1, proposal, leader.getRef()));
 
-    ControllerAsk next =
-        (ControllerAsk)
-            controller
-                .fishForMessage(
-                    TIMEOUT,
-                    message ->
-                        message instanceof ControllerAsk ask
-                                && (ask.request() instanceof AlterPartition
-                                    || ask.request() instanceof ControllerRequest.InitProducerId)
-                            ? FishingOutcomes.complete()
-                            : FishingOutcomes.continueAndIgnore())
-                .get(0);
+    ControllerAsk ask = asked(ControllerRequest.AlterPartitions.class);
+    var answers = new ControllerResponse.PartitionsAltered(ErrorCode.NONE, List.of(answer));
+    ask.replyTo().tell(new ReplicaMessage.ControllerAnswered(ask.requestId(), answers));
 
-    assertEquals(new ControllerRequest.InitProducerId(), next.request());
+    assertEquals(new ControllerRequest.AlterPartitions(List.of(proposal)), ask.request());
+    leader.expectMessage(TIMEOUT, new ReplicaMessage.ControllerAnswered(1, answer));
   }
 
   @Test
@@ -162,23 +151,21 @@ class BrokerNodeTest {
     for (MetadataRecord record : before) {
       image = image.apply(image.nextOffset(), record);
     }
-    broker.tell(new ImageChanged(image));
+    broker.tell(new ImageChanged(MetadataChange.to(image)));
     assertEquals(ErrorCode.BROKER_NOT_AVAILABLE, describe("orders").error());
 
     MetadataImage current = image.apply(image.nextOffset(), registration(INCARNATION));
-    broker.tell(new ImageChanged(current));
+    broker.tell(new ImageChanged(MetadataChange.to(current)));
 
     assertEquals(Map.of(3, "host:1"), describe("orders").brokers());
     assertEquals(List.of(), describe("orders").unfenced());
   }
 
   @Test
-  void a_failed_replica_is_described_with_its_error_and_a_lookup_does_not_start_it() {
+  void a_failed_replica_is_described_with_its_error_and_the_question_does_not_start_it() {
     broker.tell(new ReplicaFailed(PARTITION, 1, "a bit flipped", true));
     TestProbe<ReplicaMessage.Described> described = kit.createTestProbe();
-    TestProbe<ReplicaMessage.Located> located = kit.createTestProbe();
 
-    broker.tell(new BrokerMessage.FindReplica(PARTITION, 3, located.getRef()));
     broker.tell(new BrokerMessage.DescribeReplica(PARTITION, described.getRef()));
 
     assertEquals("a bit flipped", described.receiveMessage(TIMEOUT).failure());
