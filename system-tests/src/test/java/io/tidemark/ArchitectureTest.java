@@ -25,7 +25,14 @@ class ArchitectureTest {
   /** The server's packages. Each may use only those before it. */
   private static final List<String> SERVER_LAYERS =
       List.of(
-          "replication", "metadata", "replica", "quorum", "controller", "coordinator", "broker");
+          "replication",
+          "metadata",
+          "replica",
+          "quorum",
+          "controller",
+          "coordinator",
+          "broker",
+          "lease");
 
   /** The packages of cores in the other modules. */
   private static final Set<String> OTHER_CORES =

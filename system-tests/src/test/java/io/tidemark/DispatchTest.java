@@ -114,7 +114,7 @@ class DispatchTest {
               "AlterAcls AlterPartition AlterPartitions AlterPartitionReassignment AlterTopicConfigs"
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
-                  + " InitProducerId ListAcls RegisterBroker ReportReplicas"
+                  + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
                   + " ActivateBroker AlterSettings ReportDisk UnpinTopic"),
           new Exemption(
               "QuorumTransport QuorumEffect",

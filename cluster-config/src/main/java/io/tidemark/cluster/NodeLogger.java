@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import akka.actor.CoordinatedShutdown;
 import akka.cluster.Cluster;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
@@ -22,6 +23,8 @@ import scala.runtime.BoxedUnit;
  *   <li>A step of the shutdown timed out while no other member is up.
  *   <li>A client's actor system is not a member of the cluster.
  *   <li>A node that has ended did not confirm its last messages.
+ *   <li>This node ends, and quarantines another one that did not confirm its last system messages.
+ *       Nodes that stop at the same time do that.
  *   <li>Another node calls this one by a wrong address, and that was logged less than a minute ago.
  * </ul>
  */
@@ -54,12 +57,20 @@ public final class NodeLogger extends Slf4jLogger {
       wrongAddressLoggedAt = isRepeated ? wrongAddressLoggedAt : now;
       return isRepeated;
     }
+    if (message.contains(" is irrecoverably failed. ")) {
+      // Akka gives these reasons whenever its stream to that node stops, so also at a shutdown.
+      return message.endsWith(" pending system messages.") && isShuttingDown();
+    }
     if (message.contains(" Cluster not in use ") || message.startsWith("Flush timeout, ")) {
       return true;
     }
     return (message.startsWith("Coordinated shutdown phase [cluster-exiting] timed out")
             || message.startsWith(ReplicaShards.KEY.name() + ": Graceful shutdown"))
         && othersAreLeaving();
+  }
+
+  private boolean isShuttingDown() {
+    return CoordinatedShutdown.get(context().system()).getShutdownReason().isPresent();
   }
 
   private boolean othersAreLeaving() {

@@ -17,6 +17,12 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
   /** Only what is used of it takes memory. */
   private static final long STACK_BYTES = 16 << 20;
 
+  private static final class EntityThread extends Thread {
+    EntityThread(ThreadGroup group, Runnable task, String name) {
+      super(group, task, name, STACK_BYTES);
+    }
+  }
+
   private final ThreadPoolExecutorConfigurator pools;
 
   /** Made by Akka, of the dispatcher's settings. */
@@ -24,6 +30,11 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
     super(config, prerequisites);
     pools =
         new ThreadPoolExecutorConfigurator(config.getConfig("thread-pool-executor"), prerequisites);
+  }
+
+  /** Returns whether an entity, or something that it has started, makes this call. */
+  static boolean isCurrentThread() {
+    return Thread.currentThread() instanceof EntityThread;
   }
 
   @Override
@@ -35,11 +46,10 @@ public final class DeepStackExecutor extends ExecutorServiceConfigurator {
           // As Akka's own threads are, but for their stacks.
           Thread usual = threads.newThread(task);
           Thread thread =
-              new Thread(
+              new EntityThread(
                   usual.getThreadGroup(),
                   task,
-                  usual.getName() + "-entities-" + started.incrementAndGet(),
-                  STACK_BYTES);
+                  usual.getName() + "-entities-" + started.incrementAndGet());
           thread.setDaemon(usual.isDaemon());
           thread.setContextClassLoader(usual.getContextClassLoader());
           thread.setUncaughtExceptionHandler(usual.getUncaughtExceptionHandler());

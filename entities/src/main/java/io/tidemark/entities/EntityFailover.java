@@ -1,15 +1,21 @@
 package io.tidemark.entities;
 
+import akka.Done;
 import akka.actor.ActorSystem;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.Deployer;
+import akka.actor.ExtendedActorSystem;
 import akka.actor.Props;
 import akka.cluster.DowningProvider;
+import io.tidemark.cluster.internal.Node;
+import java.util.concurrent.CompletableFuture;
 import scala.Option;
 import scala.concurrent.duration.Duration;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
  * Akka Cluster's downing provider that asks Tidemark's controller quorum. It removes the members
- * that the quorum has fenced, at once, and ends its own actor system when that was fenced. It also
+ * that the quorum has fenced, at once, and ends its own actor system when others take over. It also
  * makes the actor system a node of Tidemark.
  *
  * <p>Switched on by {@code include classpath("entity-failover.conf")} in {@code application.conf},
@@ -20,7 +26,18 @@ public final class EntityFailover extends DowningProvider {
   /** Made by Akka. */
   public EntityFailover(ActorSystem system) {
     EntitySettings.check(system.settings().config());
-    EntitySettings.warnings(system.settings().config()).forEach(system.log()::warning);
+    Deployer deployer = ((ExtendedActorSystem) system).provider().deployer();
+    EntitySettings.warnings(system.settings().config(), deployer).forEach(system.log()::warning);
+    EntityGate gate = EntityGate.of(system);
+    // Akka lets a node leave when its hand-over takes too long, with entities that still work.
+    CoordinatedShutdown.get(system)
+        .addTask(
+            EntitySettings.END_OF_LEASE,
+            "stop-entities",
+            () -> {
+              gate.end();
+              return CompletableFuture.completedFuture(Done.getInstance());
+            });
   }
 
   /**
@@ -34,6 +51,8 @@ public final class EntityFailover extends DowningProvider {
 
   @Override
   public Option<Props> downingActorProps() {
-    return Option.apply(Props.create(FailoverActor.class, FailoverActor::new));
+    return Option.apply(
+        Props.create(FailoverActor.class, FailoverActor::new)
+            .withDispatcher(Node.CONTROL_DISPATCHER));
   }
 }

@@ -2,12 +2,11 @@ package io.tidemark.entities;
 
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
-import akka.dispatch.DequeBasedMessageQueueSemantics;
 import akka.dispatch.Envelope;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
 import akka.dispatch.ProducesMessageQueue;
-import akka.dispatch.UnboundedMessageQueueSemantics;
+import akka.dispatch.UnboundedDequeBasedMessageQueueSemantics;
 import com.typesafe.config.Config;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -35,12 +34,12 @@ public final class EntityMailbox
 
   /** An unbounded queue behind the {@link EntityGate}. */
   public static final class Messages
-      implements DequeBasedMessageQueueSemantics, UnboundedMessageQueueSemantics, MessageQueue {
+      implements UnboundedDequeBasedMessageQueueSemantics, MessageQueue {
     private final ActorRef owner;
     private final EntityGate gate;
     private final Deque<Envelope> queue = new ConcurrentLinkedDeque<>();
 
-    private Messages(ActorRef owner, EntityGate gate) {
+    Messages(ActorRef owner, EntityGate gate) {
       this.owner = owner;
       this.gate = gate;
     }

@@ -13,6 +13,7 @@ import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.ClusterEvent.MemberEvent;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
+import akka.cluster.Reachability;
 import akka.cluster.UniqueAddress;
 import akka.event.Logging;
 import akka.event.LoggingAdapter;
@@ -20,10 +21,19 @@ import akka.pattern.Patterns;
 import akka.remote.RemoteActorRefProvider;
 import akka.remote.artery.QuarantinedEvent;
 import akka.remote.artery.ThisActorSystemQuarantinedEvent;
+import akka.stream.SystemMaterializer;
+import com.typesafe.config.Config;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.lease.EndedSessions;
+import io.tidemark.lease.FailoverCore;
+import io.tidemark.lease.FailoverEffect;
+import io.tidemark.lease.KeepMajority;
+import io.tidemark.lease.Membership;
+import io.tidemark.lease.OtherMember;
+import io.tidemark.lease.SessionLease;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
@@ -31,12 +41,14 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.security.Caller;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** The shell of {@link FailoverCore}; Akka Cluster starts it on each node. */
 final class FailoverActor extends AbstractActorWithTimers {
@@ -60,34 +72,26 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final EntityGate gate = EntityGate.of(getContext().getSystem());
   private final long origin = System.nanoTime();
   private final FailoverCore core;
-  private final KeepMajority fallback;
   private final FailoverTimes times;
 
   @SuppressWarnings("NullAway.Init") // The first message sets it.
   private Node tidemark;
 
   FailoverActor() {
+    Config config = getContext().getSystem().settings().config();
     UniqueAddress self = cluster.selfUniqueAddress();
-    TidemarkSettings settings =
-        TidemarkSettings.from(getContext().getSystem().settings().config(), self.longUid());
+    TidemarkSettings settings = TidemarkSettings.from(config, self.longUid());
     long session = settings.controller().sessionTimeout().toNanos();
     this.times = new FailoverTimes(session);
-    Duration pause =
-        getContext()
-            .getSystem()
-            .settings()
-            .config()
-            .getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
-    this.fallback =
-        new KeepMajority(
-            hostPort(self.address()), settings.voters(), pause.plus(STABLE_MARGIN).toNanos());
+    Duration pause = config.getDuration("akka.cluster.failure-detector.acceptable-heartbeat-pause");
+    String address = hostPort(self.address());
     this.core =
         new FailoverCore(
-            settings.brokerId(),
-            self.longUid(),
-            hostPort(self.address()),
-            session,
-            fallback,
+            new FailoverCore.Setup(settings.brokerId(), self.longUid(), address, session),
+            new SessionLease(),
+            new EndedSessions(session),
+            new KeepMajority(
+                self.longUid(), address, this::voters, pause.plus(STABLE_MARGIN).toNanos()),
             now());
   }
 
@@ -130,6 +134,9 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void onStarted(Started started) {
     tidemark = started.tidemark();
+    // Akka keeps the result of the first call, which must not be an entity's: see
+    // InheritedDispatcher.
+    SystemMaterializer.get(getContext().getSystem()).materializer().executionContext();
     ActorRef self = getSelf();
     tidemark.observe(
         new NodeObserver() {
@@ -154,7 +161,6 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
-    fallback.votersChanged(tidemark.voterAddresses());
     perform(core.metadataChanged(metadata.nextOffset(), metadata.brokers().values(), now()));
     times.metadataChanged(metadata.brokers().values(), controllerId(), now());
     // A member that was fenced goes now.
@@ -174,18 +180,26 @@ final class FailoverActor extends AbstractActorWithTimers {
     } else if (status == MemberStatus.removed() && !cluster.isTerminated()) {
       // Not while this node ends: it sees all members as removed then.
       times.removed(uid, now());
+      if (event instanceof ClusterEvent.MemberRemoved removed
+          && removed.previousStatus() == MemberStatus.down()
+          && uid != cluster.selfUniqueAddress().longUid()) {
+        // KeepMajority relies on it: a removed member never takes this node for reachable.
+        quarantine(event.member().uniqueAddress());
+      }
     }
   }
 
   private void timePassed() {
     List<OtherMember> others = others();
-    fallback.suspected(
-        cluster.selfMember().status() != MemberStatus.up()
-            || !cluster.readView().reachability().isReachable(cluster.selfUniqueAddress()));
-    perform(core.timePassed(others, now()));
+    boolean up = cluster.selfMember().status() == MemberStatus.up();
+    perform(core.timePassed(new Membership(up, others, observations()), now()));
     gate.openUntil(origin + Math.max(-1, core.leaseEndsAt()));
     gate.othersAreReady(core.ready(others));
     times.takeComplete().forEach(it -> FailoverReports.report(it, tidemark.failovers()));
+  }
+
+  private List<String> voters() {
+    return tidemark.voterAddresses();
   }
 
   private int controllerId() {
@@ -231,10 +245,24 @@ final class FailoverActor extends AbstractActorWithTimers {
     return others;
   }
 
+  private Set<Membership.Observation> observations() {
+    Set<Membership.Observation> unreachable = new HashSet<>();
+    for (Reachability.Record it :
+        CollectionConverters.asJava(cluster.readView().reachability().records())) {
+      if (!it.status().equals(Reachability.Reachable$.MODULE$)) {
+        unreachable.add(
+            new Membership.Observation(it.observer().longUid(), it.subject().longUid()));
+      }
+    }
+    return unreachable;
+  }
+
   private void perform(List<FailoverEffect> effects) {
     for (FailoverEffect effect : effects) {
       if (effect instanceof FailoverEffect.Confirm confirm) {
         confirm(confirm);
+      } else if (effect instanceof FailoverEffect.Revoke revoke) {
+        tidemark.broker().control(Caller.APPLICATION, revoke.request(), answer -> {});
       } else if (effect instanceof FailoverEffect.Down down) {
         down(down.member());
       } else if (effect instanceof FailoverEffect.EndNode) {
@@ -273,17 +301,13 @@ final class FailoverActor extends AbstractActorWithTimers {
    * member that lives learns of the quarantine as soon as it sends anything, and ends.
    */
   private void down(OtherMember fenced) {
-    ExtendedActorSystem system = (ExtendedActorSystem) getContext().getSystem();
     for (Member member : cluster.state().getMembers()) {
       UniqueAddress unique = member.uniqueAddress();
       if (unique.longUid() == fenced.uid()) {
-        ((RemoteActorRefProvider) system.provider())
-            .quarantine(
-                unique.address(),
-                Option.apply(unique.longUid()),
-                "fenced by the controller quorum");
+        quarantine(unique);
         // The transport ignores that when it has no connection to the member.
-        system
+        getContext()
+            .getSystem()
             .eventStream()
             .publish(
                 new QuarantinedEvent(
@@ -291,6 +315,12 @@ final class FailoverActor extends AbstractActorWithTimers {
         cluster.down(unique.address());
       }
     }
+  }
+
+  private void quarantine(UniqueAddress member) {
+    ExtendedActorSystem system = (ExtendedActorSystem) getContext().getSystem();
+    ((RemoteActorRefProvider) system.provider())
+        .quarantine(member.address(), Option.apply(member.longUid()), "its entities have moved");
   }
 
   private void report(FailoverEffect.Report report) {

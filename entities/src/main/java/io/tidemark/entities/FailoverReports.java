@@ -19,14 +19,15 @@ final class FailoverReports {
     Duration downtime = Duration.ofNanos(measured.downtimeNanos());
     failovers.add(
         new FailoverLog.Entry(
-            Instant.now(), node.id(), node.address(), node.expired(), controller, downtime));
+            Instant.now(), node.id(), node.address(), measured.silent(), controller, downtime));
+    String silence = node.fenced() ? "it was silent" : "another node could not reach it";
     LOG.warn(
         "Node {} ({}) was fenced by {}, because {}. Its entities were away for {} ms, and start on"
             + " other nodes now",
         node.id(),
         node.address(),
         controller < 0 ? "the controller" : "the controller on node " + controller,
-        node.expired() ? "it was silent" : "its process ended",
+        measured.silent() ? silence : "its process ended",
         downtime.toMillis());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.entities;
 
+import io.tidemark.lease.FailoverCore;
 import io.tidemark.metadata.Broker;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,7 +19,12 @@ final class FailoverTimes {
   private static final long NOT_YET = Long.MAX_VALUE;
 
   /** A fail-over that is complete. */
-  record Measured(Broker broker, int controllerId, long downtimeNanos) {}
+  record Measured(Broker broker, int controllerId, long downtimeNanos) {
+    /** Whether the process may still run: the controller or another node did not hear from it. */
+    boolean silent() {
+      return broker.isSilent() || broker.revoked() && !broker.fenced();
+    }
+  }
 
   private static final class Failure {
     private long failedAt = NOT_YET;
@@ -63,13 +69,13 @@ final class FailoverTimes {
   void metadataChanged(Collection<Broker> newer, int controller, long now) {
     for (Broker broker : newer) {
       Broker before = brokers.put(broker.id(), broker);
-      if (before == null || before.interrupted()) {
+      if (before == null || before.revoked()) {
         continue;
       }
       if (!before.incarnation().equals(broker.incarnation())) {
         fenced(before, controller, now);
-      } else if (broker.interrupted()) {
-        fenced(broker, controller, broker.expired() ? silentSince(broker, now) : now);
+      } else if (broker.revoked()) {
+        fenced(broker, controller, broker.isSilent() ? silentSince(broker, now) : now);
       }
     }
   }

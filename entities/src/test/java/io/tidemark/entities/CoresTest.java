@@ -11,7 +11,7 @@ class CoresTest {
   void the_core_uses_no_akka_clocks_threads_or_randomness() {
     noClasses()
         .that()
-        .haveNameMatching(".*\\.(Failover(Core|Effect|Times)|KeepMajority).*")
+        .haveNameMatching(".*\\.FailoverTimes(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .haveNameMatching(

@@ -174,7 +174,7 @@ final class Counters {
     polling().until(condition::getAsBoolean);
   }
 
-  private static ConditionFactory polling() {
+  static ConditionFactory polling() {
     return Awaitility.await()
         .pollInSameThread()
         .dontCatchUncaughtExceptions()

@@ -1,22 +1,28 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.FailoverCoreTest.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.entities.FailoverTimes.Measured;
 import io.tidemark.metadata.Broker;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class FailoverTimesTest {
-  private static final Broker ALIVE = broker(2, 22, false, false);
-  private static final Broker DEAD = broker(2, 22, true, false);
-  private static final Broker SILENT = broker(2, 22, true, true);
+  private static final Broker ALIVE = broker(22);
+  private static final Broker DEAD = ALIVE.asFenced(false).asRevoked();
+  private static final Broker SILENT = ALIVE.asFenced(true).asRevoked();
 
   private final FailoverTimes times = new FailoverTimes(2_000);
 
   FailoverTimesTest() {
     times.metadataChanged(List.of(ALIVE), 1, 0);
+  }
+
+  private static Broker broker(long uid) {
+    UUID id = new UUID(9, uid);
+    return new Broker(
+        2, 1, id, id, "h:2", 0, "", 1 << 20, false, false, false, false, "", 0, false);
   }
 
   @Test
@@ -51,7 +57,7 @@ class FailoverTimesTest {
 
   @Test
   void a_node_that_restarts_before_it_is_fenced_is_reported() {
-    times.metadataChanged(List.of(broker(2, 23, false, false)), 1, 100);
+    times.metadataChanged(List.of(broker(23)), 1, 100);
     times.removed(22, 300);
 
     assertEquals(List.of(new Measured(ALIVE, 1, 200)), times.takeComplete());

@@ -19,6 +19,7 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.Heartbeat.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = ControllerRequest.BrokerDied.class, name = "broker-died"),
   @JsonSubTypes.Type(value = ControllerRequest.ConfirmSession.class, name = "confirm-session"),
+  @JsonSubTypes.Type(value = ControllerRequest.RevokeLease.class, name = "revoke-lease"),
   @JsonSubTypes.Type(value = ControllerRequest.ReportReplicas.class, name = "report-replicas"),
   @JsonSubTypes.Type(value = ControllerRequest.CreateTopic.class, name = "create-topic"),
   @JsonSubTypes.Type(
@@ -79,6 +80,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
    * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
    * @param withoutStorage whether its directory ends with its process
+   * @param metadataOffset how much of the metadata log the broker has applied. It replaces only a
+   *     registration that it has read, so a late request of a dead process replaces no live one
    */
   record RegisterBroker(
       int brokerId,
@@ -93,8 +96,28 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       List<PartitionId> lost,
       @OptionalField String kafkaAddress,
       @OptionalField int clientPort,
-      @OptionalField boolean withoutStorage)
+      @OptionalField boolean withoutStorage,
+      long metadataOffset)
       implements ControllerRequest {
+
+    /** The same request, sent when the broker has applied this much metadata. */
+    public RegisterBroker at(long offset) {
+      return new RegisterBroker(
+          brokerId,
+          incarnation,
+          directoryId,
+          clusterId,
+          address,
+          livenessPort,
+          rack,
+          maxMessageBytes,
+          clean,
+          lost,
+          kafkaAddress,
+          clientPort,
+          withoutStorage,
+          offset);
+    }
 
     @Override
     public Access access() {
@@ -140,6 +163,20 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * answer it.
    */
   record ConfirmSession(int brokerId, UUID incarnation) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Ends a broker's session lease for good, so that other nodes may take over its work.
+   *
+   * @param heirId a broker that stays in service
+   * @param metadataOffset the sender decided on the metadata below this offset. The controller
+   *     refuses if either broker, or the controller itself, has changed since
+   */
+  record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
     @Override
     public Access access() {
       return Access.CLUSTER_ACTION;

@@ -41,6 +41,9 @@ public sealed interface MetadataRecord {
   /** The broker is handing over its leaderships, and gets no new ones until it registers again. */
   record BrokerShuttingDown(int brokerId, long brokerEpoch) implements MetadataRecord {}
 
+  /** Other nodes take over the broker's entities. It gets no lease until it registers again. */
+  record LeaseRevoked(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
   /** An operator has removed the broker. It was fenced, and had no replicas. */
   record BrokerUnregistered(int brokerId, long brokerEpoch) implements MetadataRecord {}
 
@@ -59,7 +62,8 @@ public sealed interface MetadataRecord {
       @OptionalField boolean interrupted,
       @OptionalField boolean expired,
       @OptionalField String kafkaAddress,
-      @OptionalField int clientPort)
+      @OptionalField int clientPort,
+      @OptionalField boolean revoked)
       implements MetadataRecord {}
 
   /**

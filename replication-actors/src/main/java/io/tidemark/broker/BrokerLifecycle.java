@@ -69,7 +69,7 @@ final class BrokerLifecycle {
         new Ask(
             requestId,
             phase == Phase.REGISTERING
-                ? registration
+                ? registration.at(metadataOffset)
                 : new Heartbeat(
                     registration.brokerId(),
                     brokerEpoch,
@@ -139,7 +139,8 @@ final class BrokerLifecycle {
             lost,
             registration.kafkaAddress(),
             registration.clientPort(),
-            registration.withoutStorage());
+            registration.withoutStorage(),
+            0);
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
     outstanding = false;

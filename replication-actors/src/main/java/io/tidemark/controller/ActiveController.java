@@ -60,10 +60,10 @@ final class ActiveController {
     epoch = activated.epoch();
     latest = activated.committed();
     highWatermark = activated.nextOffset();
-    sessions = new BrokerSessions(settings.sessionTimeout().toNanos());
+    sessions = new BrokerSessions(settings.sessionTimeout().toNanos(), nowNanos);
     latest.brokers().keySet().forEach(id -> sessions.recordHeartbeat(id, nowNanos));
     registration = new BrokerRegistration(sessions);
-    liveness = new BrokerLiveness(sessions, standbys);
+    liveness = new BrokerLiveness(sessions, standbys, activated.nextOffset());
     producerIds = new ProducerIdBlocks(latest.nextProducerId());
     pending = new PendingReplies(settings.maxPendingReplies());
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
@@ -97,6 +97,10 @@ final class ActiveController {
     } else {
       pending.add(latest.nextOffset(), reply);
     }
+  }
+
+  void runs(long nowNanos) {
+    sessions.controllerRuns(nowNanos);
   }
 
   void committed(long offset, List<ControllerEffect> effects) {
@@ -162,6 +166,9 @@ final class ActiveController {
     }
     if (request instanceof ConfirmSession r) {
       return liveness.confirm(r, changes, nowNanos);
+    }
+    if (request instanceof ControllerRequest.RevokeLease r) {
+      return liveness.revoke(r, changes);
     }
     if (request instanceof ReportReplicas r) {
       return OfflineReplicas.report(r, changes);

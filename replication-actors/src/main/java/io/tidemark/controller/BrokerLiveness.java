@@ -7,12 +7,14 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
+import io.tidemark.protocol.ControllerRequest.RevokeLease;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
 import io.tidemark.protocol.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
+import io.tidemark.protocol.MetadataRecord.LeaseRevoked;
 import io.tidemark.protocol.MetadataRecord.NoOperation;
 import java.util.Set;
 
@@ -22,12 +24,17 @@ import java.util.Set;
  */
 final class BrokerLiveness {
   private final BrokerSessions sessions;
+  private final long firstOffset;
 
   private final LoadedStandbys standbys;
 
-  BrokerLiveness(BrokerSessions sessions, LoadedStandbys standbys) {
+  /**
+   * @param firstOffset of this controller's records
+   */
+  BrokerLiveness(BrokerSessions sessions, LoadedStandbys standbys, long firstOffset) {
     this.standbys = standbys;
     this.sessions = sessions;
+    this.firstOffset = firstOffset;
   }
 
   ControllerResponse heartbeat(Heartbeat request, MetadataBatchBuilder changes, long nowNanos) {
@@ -74,15 +81,42 @@ final class BrokerLiveness {
           "this incarnation of broker %d is not registered",
           request.brokerId());
     }
-    if (broker.fenced() || broker.interrupted()) {
+    if (!broker.mayHoldLease()) {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
-          "broker %d is fenced, or was fenced since it started; other nodes may do its work",
+          "broker %d is fenced, or its lease is revoked; other nodes may do its work",
           broker.id());
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
     changes.add(new NoOperation());
     return new SessionConfirmed(ErrorCode.NONE, sessions.timeoutMs());
+  }
+
+  /**
+   * The sender's reason must still hold. So a broker that has returned keeps its lease, and of two
+   * brokers that each want the other one to end, one stays.
+   */
+  ControllerResponse revoke(RevokeLease request, MetadataBatchBuilder changes) {
+    Broker broker = changes.image().brokers().get(request.brokerId());
+    Broker heir = changes.image().brokers().get(request.heirId());
+    long changedAt =
+        Math.max(
+            sessions.statusOffset(request.brokerId()), sessions.statusOffset(request.heirId()));
+    if (broker == null
+        || heir == null
+        || heir.id() == broker.id()
+        || !heir.mayHoldLease()
+        || request.metadataOffset() < Math.max(firstOffset, changedAt)) {
+      return refuse(
+          ErrorCode.INVALID_UPDATE_VERSION,
+          "broker %d keeps its lease: broker %d cannot take over, or the metadata has changed",
+          request.brokerId(),
+          request.heirId());
+    }
+    if (!broker.revoked()) {
+      changes.add(new LeaseRevoked(broker.id(), broker.epoch()));
+    }
+    return new Done(ErrorCode.NONE);
   }
 
   ControllerResponse died(BrokerDied request, MetadataBatchBuilder changes) {

@@ -65,6 +65,14 @@ final class BrokerRegistration {
           known.address(),
           known.directoryId());
     }
+    if (known != null && request.metadataOffset() <= known.epoch()) {
+      // A dead process never reads its successor's registration, so its late request ends here.
+      return refuse(
+          ErrorCode.INVALID_UPDATE_VERSION,
+          "broker %d has not read its last registration at offset %d yet; try again",
+          id,
+          known.epoch());
+    }
     if (known != null) {
       changes.fence(Set.of(id), request.clean() && sameData);
       request.lost().stream()

@@ -10,22 +10,38 @@ import java.util.TreeSet;
 /**
  * The time of each broker's last heartbeat. It is not in the log: a new controller gives all
  * brokers a full session. Has at most one entry per registered broker.
+ *
+ * <p>Sessions stand still while the controller is paused, because it reads no heartbeats then. So a
+ * session can only last longer than its timeout, which leases rely on.
  */
 final class BrokerSessions {
+  /** A controller that runs has a tick well within this time. */
+  private static final long MAX_STEP_NANOS = 200_000_000;
+
   private final long timeoutNanos;
   private final Map<Integer, Session> sessions = new HashMap<>();
+  private long ranAt;
+  private long pausedNanos;
 
-  BrokerSessions(long timeoutNanos) {
+  BrokerSessions(long timeoutNanos, long nowNanos) {
     this.timeoutNanos = timeoutNanos;
+    this.ranAt = nowNanos;
+  }
+
+  /** Call it before each input of the controller. */
+  void controllerRuns(long nowNanos) {
+    pausedNanos += Math.max(0, nowNanos - ranAt - MAX_STEP_NANOS);
+    ranAt = nowNanos;
   }
 
   /**
+   * @param lastHeartbeatNanos by a clock without the controller's pauses
    * @param statusOffset the controller's last decision about the broker is below this offset
    */
   private record Session(long lastHeartbeatNanos, long statusOffset) {}
 
   void recordHeartbeat(int brokerId, long nowNanos) {
-    sessions.put(brokerId, new Session(nowNanos, statusOffset(brokerId)));
+    sessions.put(brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId)));
   }
 
   void forget(int brokerId) {
@@ -48,7 +64,7 @@ final class BrokerSessions {
 
   boolean isValid(int brokerId, long nowNanos) {
     Session session = sessions.get(brokerId);
-    return session != null && nowNanos - session.lastHeartbeatNanos() <= timeoutNanos;
+    return session != null && nowNanos - pausedNanos - session.lastHeartbeatNanos() <= timeoutNanos;
   }
 
   /** The unfenced brokers whose sessions have timed out. */

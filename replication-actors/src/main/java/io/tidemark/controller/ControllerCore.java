@@ -36,6 +36,7 @@ public final class ControllerCore {
    */
   public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
+    ifActive(it -> it.runs(nowNanos));
     if (input instanceof Activated activated) {
       deactivate(effects);
       active = new ActiveController(activated, settings, nowNanos);

@@ -15,11 +15,11 @@ import java.util.UUID;
  * @param fenced whether the broker counts as dead: it is in no ISR and leads no partition
  * @param shuttingDown whether it is handing over its leaderships; it gets no new ones until it
  *     registers again
- * @param interrupted whether it was fenced since it registered; it never gets a session lease again
- * @param expired whether it was fenced because of a session timeout since it registered; its
- *     session lease has ended
+ * @param interrupted whether it was fenced since it registered
+ * @param expired whether a session timeout was the reason when it was last fenced
  * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
  * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
+ * @param revoked whether other nodes take over its entities; it never gets a session lease again
  */
 public record Broker(
     int id,
@@ -35,7 +35,8 @@ public record Broker(
     boolean interrupted,
     boolean expired,
     String kafkaAddress,
-    int clientPort) {
+    int clientPort,
+    boolean revoked) {
 
   /** The host of its address, and of its other ports. */
   public String host() {
@@ -47,43 +48,38 @@ public record Broker(
     return !fenced && !shuttingDown;
   }
 
+  /** Returns whether it may get a session lease. */
+  public boolean mayHoldLease() {
+    return !fenced && !revoked;
+  }
+
+  /** Returns whether it is fenced now because its session timed out. It has no valid lease then. */
+  public boolean isSilent() {
+    return fenced && expired;
+  }
+
   public Broker asFenced(boolean forSilence) {
-    return new Broker(
-        id,
-        epoch,
-        incarnation,
-        directoryId,
-        address,
-        livenessPort,
-        rack,
-        maxMessageBytes,
-        true,
-        shuttingDown,
-        true,
-        expired || forSilence,
-        kafkaAddress,
-        clientPort);
+    return with(true, shuttingDown, forSilence, revoked, true);
   }
 
   Broker asUnfenced() {
-    return new Broker(
-        id,
-        epoch,
-        incarnation,
-        directoryId,
-        address,
-        livenessPort,
-        rack,
-        maxMessageBytes,
-        false,
-        shuttingDown,
-        interrupted,
-        expired,
-        kafkaAddress,
-        clientPort);
+    return with(false, shuttingDown, expired, revoked, interrupted);
   }
 
   public Broker withShuttingDown() {
+    return with(fenced, true, expired, revoked, interrupted);
+  }
+
+  public Broker asRevoked() {
+    return with(fenced, shuttingDown, expired, true, interrupted);
+  }
+
+  private Broker with(
+      boolean isFenced,
+      boolean isShuttingDown,
+      boolean hasExpired,
+      boolean isRevoked,
+      boolean wasFenced) {
     return new Broker(
         id,
         epoch,
@@ -93,11 +89,12 @@ public record Broker(
         livenessPort,
         rack,
         maxMessageBytes,
-        fenced,
-        true,
-        interrupted,
-        expired,
+        isFenced,
+        isShuttingDown,
+        wasFenced,
+        hasExpired,
         kafkaAddress,
-        clientPort);
+        clientPort,
+        isRevoked);
   }
 }

@@ -106,6 +106,8 @@ public record MetadataImage(
     } else if (record instanceof BrokerUnfenced r) {
       draft.brokers =
           brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asUnfenced());
+    } else if (record instanceof MetadataRecord.LeaseRevoked r) {
+      draft.brokers = brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).asRevoked());
     } else if (record instanceof BrokerShuttingDown r) {
       draft.brokers =
           brokers.plus(r.brokerId(), broker(r.brokerId(), r.brokerEpoch()).withShuttingDown());
@@ -224,7 +226,8 @@ public record MetadataImage(
         r.interrupted(),
         r.expired(),
         r.kafkaAddress(),
-        r.clientPort());
+        r.clientPort(),
+        r.revoked());
   }
 
   private static Broker registered(long offset, BrokerRegistered r) {
@@ -242,7 +245,8 @@ public record MetadataImage(
         false,
         false,
         r.kafkaAddress(),
-        r.clientPort());
+        r.clientPort(),
+        false);
   }
 
   private Broker broker(int id, long epoch) {

@@ -38,7 +38,8 @@ public final class MetadataSnapshot {
               broker.interrupted(),
               broker.expired(),
               broker.kafkaAddress(),
-              broker.clientPort()));
+              broker.clientPort(),
+              broker.revoked()));
     }
     for (Topic topic : image.topicsByName().values()) {
       records.add(new TopicCreated(topic.name(), topic.id(), topic.configs(), topic.defaults()));

@@ -46,8 +46,8 @@ class BrokerLifecycleTest {
 
     Ask second = ask(SECOND);
 
-    assertEquals(registration, first.request());
-    assertEquals(registration, second.request());
+    assertEquals(registration.at(7), first.request());
+    assertEquals(registration.at(7), second.request());
   }
 
   @Test
@@ -74,7 +74,7 @@ class BrokerLifecycleTest {
 
     broker.askAgain(1);
 
-    assertEquals(registration, ask(1).request());
+    assertEquals(registration.at(7), ask(1).request());
   }
 
   @Test

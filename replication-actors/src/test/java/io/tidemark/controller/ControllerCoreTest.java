@@ -140,9 +140,9 @@ class ControllerCoreTest {
         ErrorCode.STALE_BROKER_EPOCH, controller.error(new ConfirmSession(1, new UUID(1, 1))));
     controller.beat(1);
     assertEquals(
-        ErrorCode.STALE_BROKER_EPOCH,
+        ErrorCode.NONE,
         controller.error(new ConfirmSession(1, new UUID(1, 1))),
-        "others may have taken over since");
+        "nobody has taken over");
   }
 
   @Test

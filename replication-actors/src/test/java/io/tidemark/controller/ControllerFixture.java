@@ -57,6 +57,7 @@ public final class ControllerFixture {
   private long topics;
   public MetadataImage image = MetadataImage.EMPTY.apply(0, new LeaderStarted(1, 1));
   long now = 100 * SECOND;
+  private long ranAt = now;
   private final Map<Integer, Long> epochs = new HashMap<>();
   private boolean commits = true;
   private long token;
@@ -98,7 +99,18 @@ public final class ControllerFixture {
     send(new Committed(image.nextOffset()));
   }
 
+  /** The controller's process stands still for so long. */
+  void pause(long nanos) {
+    now += nanos;
+    ranAt = now;
+  }
+
   public void send(ControllerInput input) {
+    // Inputs without an effect, so that the controller does not take the time for its own pause.
+    for (; ranAt + SECOND / 10 < now; ranAt += SECOND / 10) {
+      core.on(new Committed(0), ranAt + SECOND / 10);
+    }
+    ranAt = now;
     for (ControllerEffect effect : core.on(input, now)) {
       if (effect instanceof Append append) {
         assertEquals(image.nextOffset(), append.baseOffset());

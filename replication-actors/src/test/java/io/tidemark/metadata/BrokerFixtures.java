@@ -37,7 +37,8 @@ public final class BrokerFixtures {
         interrupted,
         expired,
         "",
-        0);
+        0,
+        false);
   }
 
   public static RegisterBroker registration(
@@ -64,7 +65,8 @@ public final class BrokerFixtures {
         lost,
         "",
         0,
-        false);
+        false,
+        Long.MAX_VALUE);
   }
 
   public static BrokerRegistered registered(
@@ -93,6 +95,7 @@ public final class BrokerFixtures {
         r.lost(),
         "",
         0,
-        true);
+        true,
+        r.metadataOffset());
   }
 }

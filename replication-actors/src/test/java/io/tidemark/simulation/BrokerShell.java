@@ -96,7 +96,7 @@ final class BrokerShell {
                 sim.shape.voters(),
                 sim.random::uuid));
     this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorRuntimeShell(this) : null;
-    this.sessions = sim.profile == Profile.LEASES ? new SessionShell(this) : null;
+    this.sessions = sim.profile.hasLeases() ? new SessionShell(this) : null;
   }
 
   void start() {

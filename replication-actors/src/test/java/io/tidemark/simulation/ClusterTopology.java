@@ -78,6 +78,9 @@ record ClusterTopology(
   }
 
   static ClusterTopology of(Profile profile, SeededRandom random) {
+    if (profile == Profile.LINKS) {
+      return withoutTopics(random.oneOf(List.of(1, 3, 3, 3, 4, 5, 5, 5, 5)), random);
+    }
     int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
     nodes = profile.isScripted() ? 3 : nodes;
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
@@ -116,6 +119,21 @@ record ClusterTopology(
             Map.of(),
             new HealingSettings(
                 Duration.ofMillis(600), Duration.ofMillis(300), Duration.ofMillis(100))));
+  }
+
+  /** The quorum's fetches are large, so that a member can keep up with the records of leases. */
+  private static ClusterTopology withoutTopics(int nodes, SeededRandom random) {
+    ClusterTopology usual = of(Profile.LEASES, random);
+    return new ClusterTopology(
+        nodes,
+        nodes == 5 && random.happens(0.2) ? 5 : Math.min(3, nodes),
+        true,
+        List.of(),
+        0,
+        usual.catchUps(),
+        usual.replication(),
+        new QuorumSettings(120, 250, 120, 80, 20, 80, 1 << 16, 4_000),
+        usual.controller());
   }
 
   private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom random) {

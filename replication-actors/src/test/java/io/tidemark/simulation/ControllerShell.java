@@ -27,12 +27,14 @@ final class ControllerShell {
   private final ControllerCore core;
   private final ControllerActivation activation;
   private int activations;
+  private long ranAt;
 
   ControllerShell(QuorumShell quorum) {
     this.quorum = quorum;
     this.node = quorum.node;
     this.sim = node.sim;
     this.activation = new ControllerActivation(node.id);
+    this.ranAt = node.clock();
     this.core = new ControllerCore(sim.shape.controller());
   }
 
@@ -123,6 +125,8 @@ final class ControllerShell {
   }
 
   private void control(ControllerInput input) {
+    sim.rules.controllerWaited(core, ranAt, node.clock());
+    ranAt = node.clock();
     for (ControllerEffect wanted : core.on(input, node.clock())) {
       ControllerEffect effect = sim.rules.controllerEffect(wanted);
       if (effect instanceof ControllerEffect.ChangeVoters voters) {

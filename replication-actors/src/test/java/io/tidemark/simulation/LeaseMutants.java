@@ -1,8 +1,8 @@
 package io.tidemark.simulation;
 
-import io.tidemark.broker.EndedSessions;
-import io.tidemark.broker.SessionLease;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.lease.EndedSessions;
+import io.tidemark.lease.SessionLease;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
@@ -52,7 +52,7 @@ final class LeaseMutants {
     }
   }
 
-  /** A broker that is reported dead counts as dead at once. */
+  /** A lease counts as over as soon as it is revoked, also if its broker was not silent. */
   static final class ReportAccepted extends Rules {
     @Override
     EndedSessions endedSessions(long sessionNanos) {

@@ -96,7 +96,7 @@ final class Network {
     stormUntil = 0;
   }
 
-  private boolean isCut(int from, int to) {
+  boolean isCut(int from, int to) {
     return cutUntil[from][to] > sim.now;
   }
 

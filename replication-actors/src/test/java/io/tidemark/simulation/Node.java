@@ -60,7 +60,7 @@ final class Node {
     this.directory = sim.random.uuid();
     this.hasJoined = sim.profile != Profile.OPERATIONS || id <= OperationFaults.FIRST_NODES;
     this.clockThen = sim.random.below(1_000_000 * MS);
-    if (sim.profile == Profile.LEASES) {
+    if (sim.profile.hasLeases()) {
       this.clockRate = 0.98 + sim.random.below(40) * 0.001;
     }
     sim.invariants.newDisk(directory, metadata);

@@ -8,6 +8,8 @@ enum Profile {
   HOSTILE(2_000, 20, 0.01, 0.02, 0.01, 5, true, true),
   /** Every process holds a session lease; clocks differ by as much as they may. */
   LEASES(6_000, 24, 0.02, 0.02, 0.04, 0, false, false),
+  /** Every process runs entities. {@link LinkFaults} brings one fault at a time, and judges it. */
+  LINKS(0, 0, 0, 0, 0, 0, false, false),
   /** The hostile world, with coordinators and with clients that use transactions. */
   TRANSACTIONS(3_000, 10, 0.005, 0.02, 0.005, 5, true, true),
   /** The hostile world, with compacted topics. */
@@ -64,6 +66,10 @@ enum Profile {
 
   boolean hasCoordinators() {
     return hasCopiers() || this == SCRIPTED;
+  }
+
+  boolean hasLeases() {
+    return this == LEASES || this == LINKS;
   }
 
   boolean hasCopiers() {

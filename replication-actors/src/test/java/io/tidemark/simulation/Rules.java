@@ -1,12 +1,15 @@
 package io.tidemark.simulation;
 
 import io.tidemark.broker.BrokerCore;
-import io.tidemark.broker.EndedSessions;
-import io.tidemark.broker.SessionLease;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.coordinator.ReplicatedState;
+import io.tidemark.lease.EndedSessions;
+import io.tidemark.lease.FailoverCore;
+import io.tidemark.lease.KeepMajority;
+import io.tidemark.lease.SessionLease;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.BatchSource;
@@ -54,6 +57,18 @@ class Rules {
   EndedSessions endedSessions(long sessionNanos) {
     return new EndedSessions(sessionNanos);
   }
+
+  KeepMajority keepMajority(FailoverCore.Setup node, List<String> voters) {
+    return new KeepMajority(node.uid(), node.address(), () -> voters, SessionShell.STABLE);
+  }
+
+  FailoverCore failover(
+      FailoverCore.Setup node, SessionLease lease, EndedSessions ended, KeepMajority rule) {
+    return new FailoverCore(node, lease, ended, rule, 0);
+  }
+
+  /** The controller had no input between these times of its clock. */
+  void controllerWaited(ControllerCore controller, long from, long to) {}
 
   QuorumCore quorum(QuorumMember member, QuorumSettings settings) {
     return new QuorumCore(member, settings);

@@ -38,12 +38,14 @@ final class Simulation {
   final Faults faults;
   final Clients clients;
   private final List<Node> nodes = new ArrayList<>();
+  private final long seed;
   long now;
 
   /** What the coordinators' time of day is ahead. */
   long wallClockJumpMs;
 
   final TransactionWatch transactions = new TransactionWatch(this);
+  final LinkFaults links = new LinkFaults(this);
   final CompactionWatch compaction = new CompactionWatch(this);
   final MachineWatch machines = new MachineWatch(this);
 
@@ -66,6 +68,7 @@ final class Simulation {
 
   Simulation(Setup setup, Coverage coverage) {
     SeededRandom seeds = new SeededRandom(SeededRandom.mix(setup.seed()));
+    this.seed = setup.seed();
     this.profile = setup.profile();
     this.coverage = coverage;
     this.rules = setup.mutant().rules();
@@ -154,6 +157,9 @@ final class Simulation {
   void run() {
     nodes.forEach(Node::start);
     clients.start();
+    if (profile == Profile.LINKS) {
+      links.strikeAny(new SeededRandom(seed));
+    }
     while (trace.steps() < profile.steps || now < faults.partitions().cleaning.busyUntil) {
       faults.due(trace.steps());
       step();

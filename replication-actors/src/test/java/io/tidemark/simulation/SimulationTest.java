@@ -62,6 +62,7 @@ class SimulationTest {
             Profile.LOSSY,
             Profile.CRASHY,
             Profile.LEASES,
+            Profile.LINKS,
             Profile.TRANSACTIONS,
             Profile.MACHINES,
             Profile.COMPACTION,
@@ -221,7 +222,20 @@ class SimulationTest {
           Map.entry(Mutant.TRUNCATION_KEEPS_CLEANED, 18L),
           Map.entry(Mutant.PASS_SURVIVES_TRUNCATION, 22L),
           Map.entry(Mutant.PASSES_MIXED, 29L),
-          Map.entry(Mutant.LEASE_FROM_ANSWER, 20L));
+          Map.entry(Mutant.LEASE_FROM_ANSWER, 5L),
+          Map.entry(Mutant.LEASE_UNCONFIRMED, 10L),
+          Map.entry(Mutant.LATE_REGISTRATION_ACCEPTED, 19L),
+          Map.entry(Mutant.LATE_REVOCATION_ACCEPTED, 39L),
+          Map.entry(Mutant.CONTROLLER_COUNTS_OWN_PAUSE, 2L),
+          Map.entry(Mutant.FENCE_ENDS_NODE, 39L),
+          Map.entry(Mutant.ANY_OBSERVATION_COUNTS, 14L),
+          Map.entry(Mutant.BROKEN_LINKS_NOT_COUNTED, 18L),
+          Map.entry(Mutant.OUTAGE_COUNTS_AGAINST_LINK, 35L),
+          Map.entry(Mutant.NO_CAUTION_AFTER_OUTAGE, 5L),
+          Map.entry(Mutant.FIRST_LOSS_DECIDES, 5L),
+          Map.entry(Mutant.NEVER_OVERRULED, 5L),
+          Map.entry(Mutant.OVERRULED_NODE_RESTARTS, 24L),
+          Map.entry(Mutant.SUCCESSOR_IGNORED, 75L));
 
   /** Null when there is none. */
   private static Outcome firstViolation(Mutant mutant) {

@@ -42,6 +42,10 @@ import org.slf4j.LoggerFactory;
  * Tidemark's own modules use it directly.
  */
 public final class Node implements Extension {
+  /** For heartbeats, leases and the quorum: an application may block the default dispatcher. */
+  public static final String CONTROL_DISPATCHER = "tidemark.control-dispatcher";
+
+  private static final Props OWN_THREADS = DispatcherSelector.fromConfig(CONTROL_DISPATCHER);
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
   private static final class Id extends ExtensionId<Node> {
@@ -127,7 +131,7 @@ public final class Node implements Extension {
             NodeActor.create(
                 BrokerNode.create(brokerSetup(lost)), it -> replicas.start(address, it)),
             "tidemark",
-            Props.empty());
+            OWN_THREADS);
     this.client = TidemarkClient.connectByRemoting(system, List.of(address));
     this.broker =
         new LocalBroker(
@@ -295,7 +299,7 @@ public final class Node implements Extension {
                 () -> view.isRegistered(view.image()),
                 restartNode)),
         ClusterJoin.NAME,
-        Props.empty());
+        OWN_THREADS);
   }
 
   private CompletionStage<InetSocketAddress> resolve(Liveness.Peer peer) {
@@ -327,7 +331,8 @@ public final class Node implements Extension {
             lost,
             clientPorts.kafkaAddress(),
             clientPorts.port(),
-            !settings.hasStorage());
+            !settings.hasStorage(),
+            0);
     return new BrokerNode.Setup(
         registration,
         replicas::tell,

@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
@@ -52,7 +53,7 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
       Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
     super(context);
     this.timers = timers;
-    this.broker = context.spawn(broker, "broker");
+    this.broker = context.spawn(broker, "broker", DispatcherSelector.sameAsParent());
     this.controllerBehavior = controller.apply(this.broker);
     startController();
   }
@@ -66,7 +67,8 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
   }
 
   private void startController() {
-    controller = getContext().spawn(controllerBehavior, "controller");
+    controller =
+        getContext().spawn(controllerBehavior, "controller", DispatcherSelector.sameAsParent());
     getContext().watch(controller);
     startedAt = System.nanoTime();
   }

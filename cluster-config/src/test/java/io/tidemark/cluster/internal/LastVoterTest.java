@@ -14,7 +14,21 @@ class LastVoterTest {
   private static Broker broker(int id, boolean shuttingDown) {
     UUID any = new UUID(id, id);
     return new Broker(
-        id, id, any, any, VOTERS.get(id), 0, "", 1 << 20, false, shuttingDown, false, false, "", 0);
+        id,
+        id,
+        any,
+        any,
+        VOTERS.get(id),
+        0,
+        "",
+        1 << 20,
+        false,
+        shuttingDown,
+        false,
+        false,
+        "",
+        0,
+        false);
   }
 
   /** Broker 0 is stopping. */

@@ -56,6 +56,7 @@ public final class LogAccess {
       LongSupplier freeBytes) {}
 
   public static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
+  private static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";
 
   private final ActorRef<PartitionLog.Command> writer;
   private final BatchReader reader;
@@ -83,7 +84,8 @@ public final class LogAccess {
     this.cache = new TailCache(place.cacheBudget());
     this.diskFull = place.diskFull();
     this.freeBytes = place.freeBytes();
-    this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+    this.blocking =
+        context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(DISK_DISPATCHER));
     this.forClients =
         context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(CLIENT_DISPATCHER));
     this.writer =

@@ -1,4 +1,4 @@
-package io.tidemark.broker;
+package io.tidemark.lease;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +17,7 @@ class EndedSessionsTest {
   private final EndedSessions sessions = new EndedSessions(SESSION);
 
   private long offset;
+  private boolean revokes = true;
 
   private void change(UUID incarnation, boolean interrupted, boolean expired, long now) {
     Broker broker =
@@ -33,11 +34,12 @@ class EndedSessionsTest {
             false,
             interrupted,
             expired);
+    broker = interrupted && revokes ? broker.asRevoked() : broker;
     sessions.metadataChanged(offset++, List.of(broker), now);
   }
 
   @Test
-  void a_silent_broker_has_no_lease_once_it_is_fenced() {
+  void a_silent_broker_has_no_lease_once_it_is_revoked() {
     change(FIRST, false, false, 0);
     assertFalse(sessions.isOver(FIRST, 0));
     change(FIRST, true, true, 10);
@@ -53,12 +55,20 @@ class EndedSessionsTest {
   }
 
   @Test
-  void a_process_whose_exit_this_node_observed_has_no_lease_once_it_is_fenced() {
+  void a_process_whose_exit_this_node_observed_has_no_lease_once_it_is_revoked() {
     sessions.processEnded(FIRST);
     change(FIRST, false, false, 0);
     assertFalse(sessions.isOver(FIRST, 0), "the quorum decides");
     change(FIRST, true, false, 10);
     assertTrue(sessions.isOver(FIRST, 10));
+  }
+
+  @Test
+  void a_fence_alone_ends_no_session() {
+    revokes = false;
+    sessions.processEnded(FIRST);
+    change(FIRST, true, true, 10);
+    assertFalse(sessions.isOver(FIRST, 10 * SESSION));
   }
 
   @Test

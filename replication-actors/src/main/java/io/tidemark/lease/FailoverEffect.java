@@ -1,12 +1,16 @@
-package io.tidemark.entities;
+package io.tidemark.lease;
 
+import io.tidemark.protocol.ControllerRequest.RevokeLease;
 import java.util.UUID;
 
 /** What a {@code FailoverCore} wants done, in this order. */
-sealed interface FailoverEffect {
+public sealed interface FailoverEffect {
 
   /** Asks the controller quorum whether that incarnation's session lasts. */
   record Confirm(long requestId, UUID incarnation) implements FailoverEffect {}
+
+  /** Sends this to the controller. The metadata shows the result, so the answer is not needed. */
+  record Revoke(RevokeLease request) implements FailoverEffect {}
 
   /** Removes a member of the Akka cluster, which cannot run entities any more. */
   record Down(OtherMember member) implements FailoverEffect {}

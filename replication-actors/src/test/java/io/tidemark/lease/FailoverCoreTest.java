@@ -1,22 +1,26 @@
-package io.tidemark.entities;
+package io.tidemark.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.entities.FailoverEffect.Confirm;
-import io.tidemark.entities.FailoverEffect.Down;
-import io.tidemark.entities.FailoverEffect.EndNode;
-import io.tidemark.entities.FailoverEffect.Report;
+import io.tidemark.lease.FailoverEffect.Confirm;
+import io.tidemark.lease.FailoverEffect.Down;
+import io.tidemark.lease.FailoverEffect.EndNode;
+import io.tidemark.lease.FailoverEffect.Report;
+import io.tidemark.lease.FailoverEffect.Revoke;
+import io.tidemark.lease.Membership.Observation;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class FailoverCoreTest {
@@ -26,22 +30,46 @@ class FailoverCoreTest {
 
   private static final OtherMember CUT = new OtherMember("h:3", 3, false, true, false);
 
-  private final KeepMajority fallback = fallback("h:1");
-  private final FailoverCore core = new FailoverCore(1, 1, "h:1", SESSION, fallback, 0);
+  private static final long PATIENCE = 20_000 * MS;
+
+  /** Node 3 is no voter. */
+  private final FailoverCore core =
+      new FailoverCore(
+          new FailoverCore.Setup(1, 1, "h:1", SESSION),
+          new SessionLease(),
+          new EndedSessions(SESSION),
+          new KeepMajority(1, "h:1", () -> List.of("h:1", "h:2"), 10_000 * MS),
+          0);
+
+  private final Set<Observation> observed = new HashSet<>();
   private final Map<Integer, Broker> brokers = new TreeMap<>();
   private final List<FailoverEffect> done = new ArrayList<>();
   private long offset;
 
-  /** Node 3 is no voter. */
-  private static KeepMajority fallback(String self) {
-    return new KeepMajority(self, List.of("h:1", "h:2"), 10_000 * MS);
+  private Membership cluster(OtherMember... others) {
+    return new Membership(true, List.of(others), observed);
+  }
+
+  private List<String> revocations() {
+    return done.stream()
+        .flatMap(it -> it instanceof Revoke revoke ? Stream.of(revoke.request()) : Stream.empty())
+        .map(it -> it.heirId() + " takes over from " + it.brokerId())
+        .distinct()
+        .toList();
+  }
+
+  private void passUntil(long from, long to, OtherMember... others) {
+    for (long now = from; now <= to; now += 100 * MS) {
+      pass(now, others);
+    }
   }
 
   private static UUID incarnation(long uid) {
     return new UUID(9, uid);
   }
 
-  static Broker broker(int id, long uid, boolean fenced, boolean expired) {
+  /** The lease of a fenced one is revoked. */
+  private static Broker broker(int id, long uid, boolean fenced, boolean expired) {
     return new Broker(
         id,
         1,
@@ -56,7 +84,8 @@ class FailoverCoreTest {
         fenced,
         expired,
         "",
-        0);
+        0,
+        fenced);
   }
 
   private void change(long now, Broker... changed) {
@@ -68,7 +97,7 @@ class FailoverCoreTest {
 
   /** The quorum answers what it is asked. */
   private void pass(long now, OtherMember... others) {
-    for (FailoverEffect effect : core.timePassed(List.of(others), now)) {
+    for (FailoverEffect effect : core.timePassed(cluster(others), now)) {
       if (effect instanceof Confirm confirm) {
         core.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
       }
@@ -109,7 +138,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_silent_member_is_removed_when_it_is_fenced() {
+  void a_silent_member_is_removed_when_its_lease_is_revoked() {
     change(0, broker(1, 1, false, false), broker(2, 2, false, false));
     pass(0, OTHER);
     assertFalse(isDowned(OTHER));
@@ -119,7 +148,7 @@ class FailoverCoreTest {
     pass(70 * MS, OTHER);
 
     assertTrue(isDowned(OTHER));
-    assertEquals(1, reports("has fenced h:2: it was silent"));
+    assertEquals(1, reports("removes h:2"));
   }
 
   @Test
@@ -156,7 +185,7 @@ class FailoverCoreTest {
   }
 
   @Test
-  void a_fenced_node_ends_and_never_gets_a_lease_again() {
+  void a_node_whose_lease_is_revoked_ends_and_never_gets_a_lease_again() {
     change(0, broker(1, 1, false, false));
     pass(0);
     change(10 * MS, broker(1, 1, true, false));
@@ -178,40 +207,90 @@ class FailoverCoreTest {
   }
 
   @Test
-  void of_two_mutually_unreachable_members_the_one_with_the_higher_address_shuts_down() {
-    FailoverCore second = new FailoverCore(2, 2, "h:2", SESSION, fallback("h:2"), 0);
-    Broker one = broker(1, 1, false, false);
-    Broker two = broker(2, 2, false, false);
-    change(0, one, two);
-    second.metadataChanged(0, List.of(one, two), 0);
-    OtherMember cut = new OtherMember("h:2", 2, false, true, false);
-    List<FailoverEffect> effects = new ArrayList<>();
-    for (long now = 0; now <= FailoverCore.UNREACHABLE_NANOS; now += 100 * MS) {
-      pass(now, cut);
-      for (FailoverEffect effect :
-          second.timePassed(List.of(new OtherMember("h:1", 1, false, true, false)), now)) {
-        effects.add(effect);
-        if (effect instanceof Confirm confirm) {
-          second.confirmed(confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
-        }
-      }
-    }
+  void a_fenced_node_continues_when_nobody_has_taken_over() {
+    Broker self = broker(1, 1, false, false);
+    change(0, self);
+    pass(0);
+    change(3_000 * MS, self.asFenced(true));
+    change(3_100 * MS, self);
+    pass(3_100 * MS);
 
     assertFalse(hasEnded());
-    assertFalse(isDowned(cut), "its entities run");
-    assertTrue(effects.contains(new EndNode()));
+    assertTrue(core.leaseEndsAt() > 3_100 * MS);
+  }
+
+  @Test
+  void a_fenced_member_is_not_removed_before_its_lease_is_revoked() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(true));
+    passUntil(0, 100 * MS, OTHER);
+
+    assertEquals(List.of("1 takes over from 2"), revocations());
+    assertFalse(isDowned(OTHER));
+  }
+
+  @Test
+  void a_member_that_only_others_report_dead_has_a_session_to_return() {
+    change(0, broker(1, 1, false, false), broker(2, 2, false, false).asFenced(false));
+    passUntil(0, SESSION, OTHER);
+    assertEquals(List.of(), revocations());
+
+    passUntil(SESSION, SESSION + 100 * MS, OTHER);
+    assertEquals(List.of("1 takes over from 2"), revocations());
+  }
+
+  @Test
+  void of_two_members_with_a_broken_link_the_higher_address_loses_its_lease() {
+    startThree();
+    observed.add(new Observation(1, 3));
+    passUntil(100 * MS, PATIENCE, OTHER, CUT);
+    assertEquals(List.of(), revocations());
+
+    pass(PATIENCE + 100 * MS, OTHER, CUT);
+    assertEquals(List.of("1 takes over from 3"), revocations());
+    assertFalse(hasEnded() || isDowned(CUT), "both have a lease");
+  }
+
+  @Test
+  void a_node_with_two_broken_links_gives_up_its_own_lease() {
+    startThree();
+    observed.addAll(List.of(new Observation(1, 3), new Observation(2, 1)));
+    passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
+
+    assertEquals(List.of("3 takes over from 1"), revocations());
+  }
+
+  @Test
+  void a_broken_link_between_two_others_does_not_concern_a_node() {
+    startThree();
+    observed.add(new Observation(2, 3));
+    passUntil(100 * MS, 2 * PATIENCE, OTHER, CUT);
+
+    assertEquals(List.of(), revocations());
+    assertFalse(hasEnded() || isDowned(CUT));
+  }
+
+  @Test
+  void time_without_a_quorum_does_not_count_against_a_link() {
+    startThree();
+    OtherMember voter = new OtherMember("h:2", 2, false, true, false);
+    observed.add(new Observation(1, 2));
+    passAlone(1, 40, voter);
+    passUntil(41_000 * MS, 55_000 * MS, voter);
+
+    assertEquals(List.of(), revocations());
+    assertFalse(hasEnded());
   }
 
   @Test
   void an_unreachable_member_that_never_was_in_service_does_not_stay_for_ever() {
     change(0, broker(1, 1, false, false));
     OtherMember stranger = new OtherMember("h:7", 7, false, true, false);
-    for (long now = 0; now < FailoverCore.UNREACHABLE_NANOS; now += 100 * MS) {
+    for (long now = 0; now < PATIENCE; now += 100 * MS) {
       pass(now, stranger);
     }
     assertFalse(isDowned(stranger));
 
-    pass(FailoverCore.UNREACHABLE_NANOS, stranger);
+    passUntil(PATIENCE, PATIENCE + 100 * MS, stranger);
     assertTrue(isDowned(stranger));
   }
 
@@ -220,7 +299,7 @@ class FailoverCoreTest {
     change(0, broker(1, 1, false, false));
     pass(0);
     for (long now = 100 * MS; now < 3_000 * MS; now += 100 * MS) {
-      done.addAll(core.timePassed(List.of(), now));
+      done.addAll(core.timePassed(cluster(), now));
     }
     assertEquals(1, reports("Entities wait on node 1"));
 
@@ -234,7 +313,7 @@ class FailoverCoreTest {
   /** From one second to another, the quorum answers nothing. */
   private void passAlone(int from, int to, OtherMember... others) {
     for (int second = from; second <= to; second++) {
-      done.addAll(core.timePassed(List.of(others), second * 1_000 * MS));
+      done.addAll(core.timePassed(cluster(others), second * 1_000 * MS));
     }
   }
 
@@ -284,8 +363,19 @@ class FailoverCoreTest {
     pass(60_000 * MS, OTHER, CUT);
     assertTrue(core.leaseEndsAt() < 0);
     assertFalse(isDowned(CUT) || hasEnded());
-    pass(61_000 * MS, new OtherMember("h:2", 22, true, true, false), CUT);
+    passUntil(61_000 * MS, 72_000 * MS, new OtherMember("h:2", 22, true, true, false), CUT);
     assertTrue(hasEnded());
+  }
+
+  @Test
+  void an_overruled_node_continues_when_most_members_have_kept_it() {
+    startThree();
+    passAlone(1, 60, new OtherMember("h:2", 2, false, true, false), CUT);
+    passUntil(61_000 * MS, 70_000 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() < 0);
+
+    passUntil(70_100 * MS, 72_000 * MS, OTHER, CUT);
+    assertTrue(core.leaseEndsAt() > 72_000 * MS);
   }
 
   @Test
@@ -298,7 +388,7 @@ class FailoverCoreTest {
   @Test
   void a_node_that_another_cannot_reach_does_not_run_without_a_lease() {
     startThree();
-    fallback.suspected(true);
+    observed.add(new Observation(2, 1));
     passAlone(1, 60, OTHER, CUT);
     assertTrue(core.leaseEndsAt() < SESSION);
   }
@@ -326,7 +416,7 @@ class FailoverCoreTest {
   void a_new_node_lets_an_older_node_down_a_silent_member() {
     startThree();
     change(10 * MS, broker(3, 3, true, true));
-    pass(20 * MS, new OtherMember("h:2", 2, true, true, true), CUT);
+    passUntil(20 * MS, 5_000 * MS, new OtherMember("h:2", 2, true, true, true), CUT);
     assertFalse(isDowned(CUT));
   }
 

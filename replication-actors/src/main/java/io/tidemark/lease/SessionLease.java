@@ -1,4 +1,4 @@
-package io.tidemark.broker;
+package io.tidemark.lease;
 
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
@@ -75,7 +75,7 @@ public class SessionLease {
     endsAt = Math.max(endsAt, askedAt + timeoutNanos - timeoutNanos / MARGIN);
   }
 
-  /** Ends the lease permanently, because the quorum has fenced this incarnation. */
+  /** Ends the lease permanently, because other nodes take over. */
   public void end() {
     over = true;
   }

@@ -1,4 +1,4 @@
-package io.tidemark.broker;
+package io.tidemark.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

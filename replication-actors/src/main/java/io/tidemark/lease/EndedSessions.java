@@ -1,4 +1,4 @@
-package io.tidemark.broker;
+package io.tidemark.lease;
 
 import io.tidemark.metadata.Broker;
 import java.util.Collection;
@@ -11,7 +11,8 @@ import java.util.UUID;
  * Tells which incarnations of brokers have lost their {@code SessionLease} forever, so that others
  * may take over their work. A pure core.
  *
- * <p>The metadata may be outdated, because an ended session never becomes valid again.
+ * <p>The metadata may be outdated, because an ended session never becomes valid again: its lease is
+ * revoked, or a later process has registered. A fence alone ends nothing.
  */
 public class EndedSessions {
   /** Maximum number of remembered incarnations; older ones are no longer needed. */
@@ -54,17 +55,16 @@ public class EndedSessions {
       if (before != null && !before.equals(broker.incarnation())) {
         ended(before, now + sessionNanos);
       }
-      if (broker.expired()) {
-        ended(broker.incarnation(), now);
-      } else if (broker.interrupted()) {
-        ended(broker.incarnation(), now + reportedLeaseNanos(sessionNanos));
+      if (broker.revoked()) {
+        ended(
+            broker.incarnation(), broker.isSilent() ? now : now + reportedLeaseNanos(sessionNanos));
       }
     }
   }
 
   /**
-   * A process that was only reported dead may still be alive, and its lease can last for a whole
-   * session.
+   * A process that was only reported dead or unreachable may still be alive, and its lease can last
+   * for a whole session.
    */
   protected long reportedLeaseNanos(long session) {
     return session;
@@ -79,8 +79,12 @@ public class EndedSessions {
     dead.put(incarnation, true);
   }
 
+  boolean sawEndOf(UUID incarnation) {
+    return dead.containsKey(incarnation);
+  }
+
   public boolean isOver(UUID incarnation, long now) {
     Long at = overAt.get(incarnation);
-    return at != null && (now >= at || dead.containsKey(incarnation));
+    return at != null && (now >= at || sawEndOf(incarnation));
   }
 }
