@@ -43,8 +43,9 @@ final class CleaningPass {
     /**
      * @param freedBytes 0 if the pass did not sweep
      * @param seenTo the log's end when the pass began; −1 if another pass must continue its work
+     * @param deadBytes what a sweep would have freed; 0 after one
      */
-    record Done(long freedBytes, long seenTo) implements Outcome {}
+    record Done(long freedBytes, long seenTo, long deadBytes) implements Outcome {}
 
     record Failed(String reason) implements Outcome {}
 
@@ -117,7 +118,7 @@ final class CleaningPass {
       schedule.passEnded(began, marked, true);
       outcome =
           new Outcome.Done(
-              Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end);
+              Math.max(0, before.liveBytes() - log.liveBytes()), marked.partial() ? -1 : end, 0);
     } else if (phase != Phase.STARTING && log.cleaning().running() == null) {
       outcome = new Outcome.Obsolete();
     } else if (event instanceof LogEvent.BatchesCleaned) {
@@ -196,7 +197,7 @@ final class CleaningPass {
     unwritten = CompactionSchedule.share(began.log().liveBytes(), surviving, found);
     if (!schedule.isWorthSweeping(began, found, erases)) {
       schedule.passEnded(began, found, false);
-      outcome = new Outcome.Done(0, end);
+      outcome = new Outcome.Done(0, end, began.log().liveBytes() - unwritten);
     } else if (hasRoomFor(unwritten + unwritten / 4, disk)) {
       // The extra quarter is for the writes of producers meanwhile.
       pause(step);

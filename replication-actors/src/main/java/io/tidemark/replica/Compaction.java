@@ -141,7 +141,7 @@ final class Compaction {
     dueSince = NOT_DUE;
     retryAt = 0;
     nextCheckNanos = step.now();
-    report(null, 0, 0);
+    report(null, 0, 0, 0);
   }
 
   long nextDeadline() {
@@ -258,7 +258,7 @@ final class Compaction {
       backoff = 0;
       retryAt = 0;
       nextCheckNanos = step.now();
-      report(null, 1, done.freedBytes());
+      report(null, 1, done.freedBytes(), done.deadBytes());
       step.add(
           new ReplicaEffect.Report(
               false, "a cleaning pass freed %d bytes".formatted(done.freedBytes())));
@@ -269,7 +269,7 @@ final class Compaction {
       backoff = Math.min(MAX_BACKOFF_MS, Math.max(FIRST_BACKOFF_MS, 2 * backoff));
       retryAt = step.now() / MS + backoff;
       nextCheckNanos = step.now();
-      report(failed.reason(), 0, 0);
+      report(failed.reason(), 0, 0, status.deadBytes());
       step.add(
           new ReplicaEffect.Report(
               true,
@@ -281,7 +281,7 @@ final class Compaction {
     }
   }
 
-  private void report(String failure, int passes, long freedBytes) {
+  private void report(String failure, int passes, long freedBytes, long deadBytes) {
     status =
         new CompactionStatus(
             failure,
@@ -289,7 +289,9 @@ final class Compaction {
             null,
             status.passes() + passes,
             status.freedBytes() + freedBytes,
-            writer.log().cleaning().bytes());
+            writer.log().cleaning().bytes(),
+            writer.log().liveBytes(),
+            deadBytes);
   }
 
   private void reportOverdue(Moment at, String obstacle) {
@@ -316,7 +318,9 @@ final class Compaction {
             overdue > 0 ? reason : null,
             status.passes(),
             status.freedBytes(),
-            at.log().cleaning().bytes());
+            at.log().cleaning().bytes(),
+            at.log().liveBytes(),
+            status.deadBytes());
   }
 
   /** Drops the running pass, and lets other replicas of the node clean. */

@@ -10,6 +10,8 @@ package io.tidemark.replica;
  *     to remove
  * @param freedBytes by how much these passes have reduced the log
  * @param cleanedBytes size of the log's cleaned part
+ * @param logBytes size of all its records at the last check
+ * @param deadBytes size of the replaced records that the last pass has found, and not removed
  */
 public record CompactionStatus(
     String failure,
@@ -17,6 +19,8 @@ public record CompactionStatus(
     String overdueReason,
     long passes,
     long freedBytes,
-    long cleanedBytes) {
-  public static final CompactionStatus NONE = new CompactionStatus(null, 0, null, 0, 0, 0);
+    long cleanedBytes,
+    long logBytes,
+    long deadBytes) {
+  public static final CompactionStatus NONE = new CompactionStatus(null, 0, null, 0, 0, 0, 0, 0);
 }

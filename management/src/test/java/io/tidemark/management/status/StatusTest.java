@@ -141,10 +141,10 @@ class StatusTest {
 
   @Test
   void a_failed_or_overdue_pass_of_compaction_is_named_with_its_reason() {
-    var failed = new CompactionStatus("no space", 0, null, 0, 0, 0);
+    var failed = new CompactionStatus("no space", 0, null, 0, 0, 0, 0, 0);
     reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, failed, false));
     assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
-    var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0);
+    var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0, 0, 0);
     reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, overdue, false));
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
   }
