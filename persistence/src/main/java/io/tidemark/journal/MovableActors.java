@@ -48,7 +48,8 @@ final class MovableActors {
     return new StorageException(
         ("%s cannot use the journal %s. This journal is on one node's disk, and Akka may move the"
                 + " actor to another node, where its events would be missing. Give sharded"
-                + " entities and singletons a journal that all nodes share, such as a database."
+                + " entities and singletons the replicated journal: add the module tidemark-entities,"
+                + " and include tidemark-journal.conf (docs/entities.md)."
                 + " For remember-entities, set akka.cluster.sharding.remember-entities-store = ddata")
             .formatted(actor.path().toStringWithoutAddress(), journal));
   }

@@ -35,6 +35,11 @@ public final class SettingNames {
               "tidemark\\.(client-|control-|disk-|machine-)?dispatcher\\.",
               List.of("akka.actor.default-dispatcher.")),
           new Plugins(
+              "tidemark\\.entities\\.(journal|snapshot-store|state-store)\\.",
+              List.of(
+                  "akka.persistence.journal-plugin-fallback.",
+                  "akka.persistence.snapshot-store-plugin-fallback.")),
+          new Plugins(
               "tidemark\\.(log-)?snapshot-store\\.",
               List.of(
                   "tidemark.snapshot-store.", "akka.persistence.snapshot-store-plugin-fallback.")));

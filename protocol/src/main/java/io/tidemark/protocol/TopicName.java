@@ -24,6 +24,8 @@ public final class TopicName {
   /** The topic of the replicated journal. */
   public static final String JOURNAL = "__journal";
 
+  public static final int JOURNAL_PARTITIONS = 16;
+
   private TopicName() {}
 
   /** Returns whether only coordinators write to the topic. */

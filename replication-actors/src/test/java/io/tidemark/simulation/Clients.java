@@ -96,6 +96,8 @@ final class Clients {
       new CommittedReader(this).read();
     } else if (sim.profile == Profile.MACHINES) {
       sim.machines.start(random);
+    } else if (sim.profile == Profile.JOURNAL) {
+      sim.journal.start(random);
     } else if (sim.profile.odd) {
       new RogueClient(this).start();
     }

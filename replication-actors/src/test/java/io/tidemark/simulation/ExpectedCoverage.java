@@ -57,6 +57,12 @@ final class ExpectedCoverage {
           + " machine-READ_LOCAL-replied machine-WATCH-replied"
           + " machine-COMMANDS-unknown-SESSION_ENDED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
 
+  private static final String JOURNAL =
+      "sweep-finished tombstones-removed copy-begun standby-reloaded checkpoint-read journal-write"
+          + " journal-write-OUT_OF_ORDER_SEQUENCE_NUMBER journal-write-REQUEST_TIMED_OUT"
+          + " journal-recover journal-delete journal-save journal-load journal-drop journal-purge"
+          + " journal-state-put journal-state-get journal-state-delete";
+
   private ExpectedCoverage() {}
 
   static List<String> of(Profile profile) {
@@ -71,7 +77,9 @@ final class ExpectedCoverage {
         names.addAll(List.of(line.split(" ")));
       }
     }
-    if (profile.hasMachines()) {
+    if (profile.hasJournal()) {
+      names.addAll(List.of(JOURNAL.split(" ")));
+    } else if (profile.hasMachines()) {
       names.addAll(List.of(MACHINES.split(" ")));
     } else if (profile == Profile.OPERATIONS) {
       names.addAll(OperationFaults.COVERAGE);

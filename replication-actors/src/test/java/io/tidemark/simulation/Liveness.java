@@ -65,6 +65,9 @@ final class Liveness {
     if (sim.profile == Profile.OPERATIONS) {
       return sim.faults.operations.missing();
     }
+    if (sim.profile.hasJournal()) {
+      return sim.journal.missing();
+    }
     return sim.profile.hasMachines() ? sim.machines.missing() : sim.transactions.missing();
   }
 

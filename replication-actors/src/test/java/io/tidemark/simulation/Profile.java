@@ -18,6 +18,10 @@ enum Profile {
   COMPACTED_TRANSACTIONS(3_500, 10, 0.005, 0.02, 0.005, 5, true, true),
   /** The hostile world, with replicated state machines and their callers. */
   MACHINES(7_000, 12, 0.005, 0.02, 0.005, 5, true, true),
+  /** The same with the replicated journal and its entities in place of the machines. */
+  JOURNAL(7_000, 12, 0.005, 0.02, 0.005, 5, true, true),
+  /** Three nodes with the journal, without faults and entities: a test says what happens. */
+  SCRIPTED_JOURNAL(0, 0, 0, 0, 0, 0, false, false),
   /** Three nodes with machines, without faults and callers: a test says what happens. */
   SCRIPTED_MACHINES(0, 0, 0, 0, 0, 0, false, false),
   /** The hostile world, with a controller that heals, and with nodes that come and go. */
@@ -81,7 +85,11 @@ enum Profile {
   }
 
   boolean hasMachines() {
-    return this == MACHINES || this == SCRIPTED_MACHINES;
+    return this == MACHINES || this == SCRIPTED_MACHINES || hasJournal();
+  }
+
+  boolean hasJournal() {
+    return this == JOURNAL || this == SCRIPTED_JOURNAL;
   }
 
   boolean compacts() {

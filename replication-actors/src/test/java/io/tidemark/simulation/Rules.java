@@ -1,6 +1,7 @@
 package io.tidemark.simulation;
 
 import io.tidemark.broker.BrokerCore;
+import io.tidemark.client.journal.Streams;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerCore;
@@ -133,6 +134,10 @@ class Rules {
 
   void session(StandbyShell standby, SessionRequest request, Consumer<Response> answer) {
     standby.runtime.ask(request, answer);
+  }
+
+  Streams streams(Simulation sim, JournalPort port) {
+    return port;
   }
 
   ReplicatedState state(ReplicatedState state) {

@@ -48,6 +48,7 @@ final class Simulation {
   final LinkFaults links = new LinkFaults(this);
   final CompactionWatch compaction = new CompactionWatch(this);
   final MachineWatch machines = new MachineWatch(this);
+  final JournalWatch journal = new JournalWatch(this);
 
   /**
    * What one simulation is made from.
@@ -172,7 +173,11 @@ final class Simulation {
     invariants.atRest();
     clients.checkReceipts();
     transactions.atRest();
-    machines.atRest();
+    if (profile.hasJournal()) {
+      journal.atRest();
+    } else {
+      machines.atRest();
+    }
     compaction.comesToRest();
   }
 

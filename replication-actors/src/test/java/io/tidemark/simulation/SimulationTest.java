@@ -65,6 +65,7 @@ class SimulationTest {
             Profile.LINKS,
             Profile.TRANSACTIONS,
             Profile.MACHINES,
+            Profile.JOURNAL,
             Profile.COMPACTION,
             Profile.COMPACTED_TRANSACTIONS)
         .map(

@@ -5,6 +5,7 @@ import io.tidemark.coordinator.Standby;
 import io.tidemark.coordinator.StandbyStatus;
 import io.tidemark.coordinator.StateHost;
 import io.tidemark.coordinator.machine.MachineHost;
+import io.tidemark.coordinator.machine.MachinesStatus;
 import io.tidemark.protocol.PartitionId;
 
 /** The standby of one replica in a process, as a node hosts it. */
@@ -27,7 +28,12 @@ final class StandbyShell {
     Simulation sim = broker.node().sim;
     Standby.Setup setup =
         new Standby.Setup(
-            broker.node().id, partition, this::create, this::ticked, sim.machines.sessionNanos);
+            broker.node().id,
+            partition,
+            this::create,
+            this::ticked,
+            sim.machines.sessionNanos,
+            () -> sim.journal.diskFull);
     this.runtime =
         new CoordinatorRuntimeShell(
             broker,
@@ -44,14 +50,18 @@ final class StandbyShell {
     host = newer;
     state =
         sim.rules.state(
-            new MachineHost<>(sim.machines.logicOn(broker.node()), host, sim.random.uuid()));
+            sim.profile.hasJournal()
+                ? sim.journal.stateOn(broker.node(), host)
+                : new MachineHost<>(sim.machines.logicOn(broker.node()), host, sim.random.uuid()));
     return state;
   }
 
   private void ticked(StandbyStatus newer) {
     boolean wasLoaded = isLoaded();
     status = newer;
-    broker.node().sim.machines.ticked(broker.node(), newer);
+    if (newer.state() instanceof MachinesStatus) {
+      broker.node().sim.machines.ticked(broker.node(), newer);
+    }
     if (isLoaded() != wasLoaded) {
       broker.node().after(1, Scheduler.Kind.LOCAL, "loaded", broker::reportStandbys);
     }

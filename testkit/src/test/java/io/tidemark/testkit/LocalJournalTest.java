@@ -53,7 +53,7 @@ class LocalJournalTest {
 
     ClusterSharding.get(TIDEMARK.node(1)).entityRefFor(key, "7").tell("start");
 
-    assertTrue(await(recovery).contains("a journal that all nodes share"), recovery.join());
+    assertTrue(await(recovery).contains("tidemark-journal.conf"), recovery.join());
   }
 
   @Test
@@ -62,7 +62,7 @@ class LocalJournalTest {
       ClusterSingleton.get(TIDEMARK.node(id)).init(SingletonActor.of(persistent("till"), "till"));
     }
 
-    assertTrue(await(recovery).contains("a journal that all nodes share"), recovery.join());
+    assertTrue(await(recovery).contains("tidemark-journal.conf"), recovery.join());
   }
 
   @Test

@@ -72,6 +72,7 @@ public final class Node implements Extension {
   private final TidemarkClient client;
   private final BrokerApi broker;
   private final Standbys standbys;
+  private final NodeJournal journal;
   private final FailoverLog failovers = new FailoverLog();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
@@ -151,6 +152,9 @@ public final class Node implements Extension {
                 replicas.running(),
                 replicas.peers()));
     view.observe(standbys);
+    this.journal = new NodeJournal(system, settings, storage, broker, standbys);
+    journal.startAfter(registered);
+    view.observe(journal);
     // Until it has registered, this node may have no ACLs, or old ones.
     clientPorts.serve(
         settings.brokerId(),
@@ -186,6 +190,11 @@ public final class Node implements Extension {
   /** The replicated states that this node hosts, and its clients of them. */
   public Standbys standbys() {
     return standbys;
+  }
+
+  /** The replicated journal of entities. */
+  public NodeJournal journal() {
+    return journal;
   }
 
   /** The actor system in which this node runs. */

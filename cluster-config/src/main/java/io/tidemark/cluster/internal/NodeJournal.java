@@ -1,0 +1,181 @@
+package io.tidemark.cluster.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.tidemark.broker.BrokerApi;
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.journal.Streams;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.coordinator.journal.JournalState;
+import io.tidemark.journal.CheckpointFile;
+import io.tidemark.journal.Storage;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.JournalCommand;
+import io.tidemark.protocol.JournalCommand.Result;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.IndexCheckpoint;
+import io.tidemark.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The replicated journal on a node. The first call creates its topic. Every node runs its replicas
+ * once the topic exists, whether or not it has entities.
+ */
+public final class NodeJournal implements Streams, NodeObserver {
+  private static final int MAX_BYTES = 512 << 10;
+  private static final long CHECKPOINT_BYTES = 16 << 20;
+
+  /** Projections have a day to read a deleted event, and a purge takes a week at most. */
+  private static final Map<String, String> CONFIGS =
+      Map.of(
+          TopicConfig.MIN_COMPACTION_LAG, "" + Duration.ofDays(1).toMillis(),
+          TopicConfig.MAX_COMPACTION_LAG, "" + Duration.ofDays(7).toMillis());
+
+  private final ActorSystem<?> system;
+  private final int self;
+  private final Storage storage;
+  private final BrokerApi broker;
+  private final Standbys standbys;
+  private final StreamReads reads;
+  private final int ownMaxBytes;
+
+  /** Completes with the first call, or when the topic exists. */
+  private final CompletableFuture<Void> needed = new CompletableFuture<>();
+
+  NodeJournal(
+      ActorSystem<?> system,
+      TidemarkSettings settings,
+      Storage storage,
+      BrokerApi broker,
+      Standbys standbys) {
+    this.system = system;
+    this.self = settings.brokerId();
+    this.ownMaxBytes = Math.min(MAX_BYTES, settings.maxMessageBytes() / 2);
+    this.storage = storage;
+    this.broker = broker;
+    this.standbys = standbys;
+    this.reads = new StreamReads(system, self, broker);
+  }
+
+  /**
+   * @param registered before it, the metadata may lack the topic although it exists
+   */
+  void startAfter(CompletionStage<?> registered) {
+    needed.runAfterBothAsync(
+        registered, this::host, system.dispatchers().lookup(DispatcherSelector.blocking()));
+  }
+
+  @Override
+  public void metadataChanged(MetadataImage image) {
+    if (image.topicsByName().containsKey(TopicName.JOURNAL)) {
+      needed.complete(null);
+    }
+  }
+
+  @Override
+  public void processEnded(UUID incarnation) {}
+
+  /** Reads the checkpoints first, so that no replica waits for the disk. */
+  private void host() {
+    Map<PartitionId, IndexCheckpoint> checkpoints = new ConcurrentHashMap<>();
+    for (PartitionId id : partitions()) {
+      fileOf(id).read().ifPresent(it -> checkpoints.put(id, it));
+    }
+    standbys.host(
+        TopicName.JOURNAL,
+        TopicName.JOURNAL_PARTITIONS,
+        CONFIGS,
+        "tidemark.dispatcher",
+        host ->
+            new JournalState(
+                host,
+                new JournalState.Setup(
+                    UUID.randomUUID(),
+                    checkpoints.remove(host.partition()),
+                    fileOf(host.partition())::write,
+                    CHECKPOINT_BYTES)));
+  }
+
+  /** Empty while the topic does not exist. */
+  public List<PartitionId> partitions() {
+    return StreamReads.partitionsIn(broker.image());
+  }
+
+  private CheckpointFile fileOf(PartitionId partition) {
+    return CheckpointFile.of(storage, PartitionReplica.persistenceId(partition, self));
+  }
+
+  @Override
+  public CompletionStage<Result> run(int partition, JournalCommand command) {
+    return call(SessionRequest.Kind.COMMANDS, partition, command.encode())
+        .thenApply(Result::decode);
+  }
+
+  @Override
+  public CompletionStage<Head> head(int partition, String key) {
+    return call(SessionRequest.Kind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8)))
+        .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
+  }
+
+  private CompletionStage<ByteBuffer> call(
+      SessionRequest.Kind kind, int partition, ByteBuffer body) {
+    CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
+    SessionCall.Callback callback =
+        new SessionCall.Callback() {
+          @Override
+          public void replied(ByteBuffer reply, long position) {
+            result.complete(reply);
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            String text =
+                "%s-%d has not answered: %s. %s. Check the cluster with bin/tidemark status"
+                    .formatted(
+                        TopicName.JOURNAL,
+                        partition,
+                        reason,
+                        outcomeUnknown ? "The write may be stored" : "Nothing was written");
+            result.completeExceptionally(new JournalException(error, text));
+          }
+        };
+    needed.complete(null);
+    standbys
+        .client(TopicName.JOURNAL)
+        .call(
+            new SessionCall(
+                kind, partitions -> partition, body, 0, StreamReads.TIMEOUT.toNanos(), callback));
+    return result;
+  }
+
+  @Override
+  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    return reads.read(partition, walk);
+  }
+
+  @Override
+  public int maxBytes() {
+    return ownMaxBytes;
+  }
+
+  @Override
+  public int node() {
+    return self;
+  }
+}
