@@ -41,6 +41,7 @@ public final class TidemarkMetrics implements MeterBinder {
     bindFailovers(registry);
     watch.onSnapshot(new LagMeters(registry)::update);
     watch.onSnapshot(new CompactionMeters(registry)::update);
+    watch.onSnapshot(new JournalMeters(registry, node)::update);
     new RequestMetrics(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.management.javadsl.AkkaManagement;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.client.Producer;
@@ -14,6 +16,9 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.client.journal.EventStore;
+import io.tidemark.client.journal.Payload;
+import io.tidemark.client.journal.StoredEvent;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FailoverLog;
 import io.tidemark.cluster.internal.FreePorts;
@@ -27,6 +32,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -117,6 +125,37 @@ class DashboardApiTest {
     assertEquals(403, bob.send("DELETE", ORDERS + "&before=1").statusCode());
     assertEquals(403, bob.send("DELETE", "voters?node=1").statusCode());
     assertEquals(403, bob.send("PUT", "log-levels?logger=ROOT&level=OFF").statusCode());
+  }
+
+  @Test
+  void an_entitys_history_comes_in_pages_and_counts_in_the_metrics() throws Exception {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    new TidemarkMetrics(node).bindTo(registry);
+    EventStore store = new EventStore(Node.of(node.system()).journal());
+    Payload paid = new Payload(1, "Paid", UTF_8.encode("{}"));
+    List<StoredEvent> events =
+        LongStream.rangeClosed(1, 150)
+            .mapToObj(it -> new StoredEvent(it, it, "", "", List.of(), paid, Optional.empty()))
+            .toList();
+    store
+        .append("Bill|1", 0, List.of(store.entryOf("Bill|1", events)))
+        .thenCompose(done -> store.delete("Bill|1", 10))
+        .toCompletableFuture()
+        .join();
+
+    JsonNode first = ada.get("entity?id=Bill%7C1");
+
+    assertEquals(
+        List.of(150, 10, 111),
+        Stream.of("highest", "deletedTo", "next").map(it -> first.get(it).asInt()).toList());
+    assertEquals("{}", first.at("/events/0/value").asText());
+    assertEquals(40, ada.get("entity?id=Bill%7C1&from=111").get("events").size());
+    assertEquals(403, bob.send("GET", "entity?id=Bill%7C1").statusCode());
+    ada.await(
+        "status",
+        any ->
+            registry.get("tidemark.journal.streams").gauge().value() == 1
+                && registry.get("tidemark.journal.live").gauge().value() > 0);
   }
 
   @Test

@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       NodeCommand.class,
       StatusCommand.class,
+      HistoryCommand.class,
       DemoCommand.class,
       LogCommand.class,
       QuorumCommand.class,

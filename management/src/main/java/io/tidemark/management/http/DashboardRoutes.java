@@ -127,6 +127,10 @@ public final class DashboardRoutes {
         requireLogin();
         yield RecordSearch.run(apiRequest, system);
       }
+      case "entity" -> {
+        requireLogin();
+        yield EntityHistory.read(apiRequest);
+      }
       case "log-levels" ->
           CompletableFuture.completedFuture(
               Map.of("readOnly", rights != Rights.CHANGE, "levels", LogLevels.all()));

@@ -147,7 +147,7 @@ final class RecordSearch {
   }
 
   /** The first bytes as text if they are text, otherwise in hexadecimal. */
-  private static String show(ByteBuffer content) {
+  static String show(ByteBuffer content) {
     if (content == null) {
       return null;
     }

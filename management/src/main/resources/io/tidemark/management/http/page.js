@@ -6,7 +6,7 @@ const SEARCH_TIMEOUT_MS = 15000;
 const SEARCH_REQUESTS = 30;
 const SEARCH_RECORDS = 50;
 const RATE_SAMPLES = 60;
-const TITLES = {partitions: 'Partitions', groups: 'Consumer groups', group: 'Group', records: 'Records', logging: 'Log levels of this node'};
+const TITLES = {partitions: 'Partitions', groups: 'Consumer groups', group: 'Group', records: 'Records', entity: 'History', logging: 'Log levels of this node'};
 
 /** Replaced at each change, so that late answers for an earlier one can be dropped. */
 let place;
@@ -14,7 +14,7 @@ let samples = [];
 
 async function api(name, query = {}, method = 'GET') {
   const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${name}?${new URLSearchParams(query)}`;
-  const signal = AbortSignal.timeout(name === 'records' ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
+  const signal = AbortSignal.timeout(['records', 'entity'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
   const response = await fetch(url, {method, signal});
   const body = await response.json().catch(() => ({error: `The server answers with status ${response.status}`}));
   if (body.error) throw Object.assign(new Error(body.error), {refused: true});
@@ -78,6 +78,17 @@ async function loadRecords(at) {
   offer('next', cursor && {cursor});
 }
 
+async function loadHistory(at) {
+  if (!at.query.entity) return show('note', 'Enter the persistence ID of an entity in the replicated journal.');
+  const {highest, deletedTo, events, next, state} = await api('entity', {id: at.query.entity, from: at.from});
+  if (at !== place) return;
+  const row = (it, name) => [name, el('time', date(it.timeMs)), it.type, it.tags.join(', '), el('code', it.value)];
+  const rows = [...events.map(it => row(it, number(it.sequenceNr))), ...state ? [row(state, `state ${number(state.sequenceNr)}`)] : []];
+  show('table', table(['Number', 'Time', 'Type', 'Tags', 'Value'], rows));
+  show('note', `The highest sequence number is ${number(highest)}.${deletedTo ? ` Events up to ${number(deletedTo)} are deleted.` : ''}`);
+  offer('next', next > 0 && {from: next});
+}
+
 async function loadLevels(at) {
   const {readOnly, levels} = await api('log-levels');
   if (at !== place) return;
@@ -90,7 +101,7 @@ const showError = error => show('error', error.message);
 
 function load() {
   const at = place;
-  const loader = {records: loadRecords, logging: loadLevels}[at.view] ?? loadTable;
+  const loader = {records: loadRecords, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
   return loader(at).then(() => at === place && show('error'), error => at === place && showError(error));
 }
 
@@ -105,7 +116,7 @@ function navigate() {
   const query = Object.fromEntries(new URLSearchParams(parameters));
   document.querySelectorAll('[data-views]').forEach(it => it.hidden = !it.dataset.views.split(' ').includes(view));
   document.querySelectorAll('nav a').forEach(it => it.setAttribute('aria-current', it.hash.startsWith(`#${view}`) && 'page'));
-  document.querySelectorAll('#search input, #filter').forEach(it => it.value = query[it.name] ?? '');
+  document.querySelectorAll('#search input, #lookup input, #filter').forEach(it => it.value = query[it.name] ?? '');
   show('title', `${TITLES[view]} ${query.id ?? ''}`);
   ['table', 'note', 'error'].forEach(id => show(id));
   ['previous', 'next'].forEach(id => offer(id, null));
@@ -120,9 +131,9 @@ async function refresh() {
 byId('filter').oninput = () => move({from: 0});
 byId('search').topic.oninput = byId('search').topic.onfocus = event =>
   api('topics', {filter: event.target.value}).then(page => show('topics', page.rows.map(it => el('option', it))), showError);
-byId('search').onsubmit = event => {
+byId('search').onsubmit = byId('lookup').onsubmit = event => {
   event.preventDefault();
-  history.pushState(null, '', `#records?${new URLSearchParams([...new FormData(event.target)].filter(([, value]) => value))}`);
+  history.pushState(null, '', `#${event.target.dataset.views}?${new URLSearchParams([...new FormData(event.target)].filter(([, value]) => value))}`);
   navigate();
 };
 byId('level').onsubmit = event => {

@@ -1,0 +1,98 @@
+package io.tidemark.management.http;
+
+import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.journal.EventStore;
+import io.tidemark.client.journal.JournalRecord;
+import io.tidemark.client.journal.Payload;
+import io.tidemark.client.journal.Replay;
+import io.tidemark.client.journal.StateStore;
+import io.tidemark.client.journal.Streams;
+import io.tidemark.common.Acl.Operation;
+import io.tidemark.protocol.Access;
+import io.tidemark.protocol.TopicName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** One page of an entity's events in the replicated journal, and its durable state. */
+final class EntityHistory {
+  private static final int MAX_EVENTS = 100;
+
+  /**
+   * @param type the serializer's manifest, usually a class name
+   * @param value its first bytes, as text or in hexadecimal
+   */
+  record Shown(long sequenceNr, long timeMs, String type, List<String> tags, String value) {}
+
+  /**
+   * @param highest the highest sequence number of its events; 0 for none
+   * @param deletedTo events up to it are deleted; 0 if none from the page's start on is
+   * @param next where the next page begins; 0 at the end
+   * @param state its durable state, with the revision as the number; null for none
+   */
+  record History(long highest, long deletedTo, List<Shown> events, long next, Shown state) {}
+
+  private EntityHistory() {}
+
+  static CompletionStage<History> read(ApiRequest request) {
+    request.require(Access.topic(Operation.READ, TopicName.JOURNAL));
+    if (!request.has("id")) {
+      throw request.wrong("id", "a persistence ID, such as Account|7");
+    }
+    if (request.node().journal().partitions().isEmpty()) {
+      throw new HttpException(
+          StatusCodes.NOT_FOUND, "No entity has used the replicated journal; see docs/entities.md");
+    }
+    String id = request.text("id");
+    long from = request.has("from") ? request.number("from", Long.MAX_VALUE) : 1;
+    Streams streams = request.node().journal();
+    EventStore store = new EventStore(streams);
+    CompletionStage<Shown> state =
+        new StateStore(streams).get(id).thenApply(it -> it.map(EntityHistory::show).orElse(null));
+    return store
+        .head(id)
+        .thenCompose(
+            head -> {
+              Replay replay = store.replay(id, head, from, Long.MAX_VALUE);
+              return fill(replay, new ArrayList<>())
+                  .thenCombine(
+                      state,
+                      (events, shown) -> {
+                        long next =
+                            events.size() > MAX_EVENTS ? events.remove(MAX_EVENTS).sequenceNr() : 0;
+                        return new History(head.number(), replay.deletedTo(), events, next, shown);
+                      });
+            });
+  }
+
+  /** Reads one event more than a page has, where the next page begins. */
+  private static CompletionStage<List<Shown>> fill(Replay replay, List<Shown> shown) {
+    if (!replay.hasNext() || shown.size() > MAX_EVENTS) {
+      return CompletableFuture.completedFuture(shown);
+    }
+    return replay
+        .next()
+        .thenCompose(
+            events -> {
+              events.stream()
+                  .limit(MAX_EVENTS + 1L - shown.size())
+                  .forEach(
+                      it ->
+                          shown.add(
+                              show(it.sequenceNr(), it.timestamp(), it.tags(), it.payload())));
+              return fill(replay, shown);
+            });
+  }
+
+  private static Shown show(JournalRecord.State it) {
+    List<String> tags = it.tag().isEmpty() ? List.of() : List.of(it.tag());
+    return it.value()
+        .map(value -> show(it.revision(), it.timestamp(), tags, value))
+        .orElse(new Shown(it.revision(), it.timestamp(), "", tags, "(deleted)"));
+  }
+
+  private static Shown show(long number, long timeMs, List<String> tags, Payload it) {
+    return new Shown(number, timeMs, it.manifest(), tags, RecordSearch.show(it.bytes()));
+  }
+}

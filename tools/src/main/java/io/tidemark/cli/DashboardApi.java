@@ -1,0 +1,84 @@
+package io.tidemark.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** The option {@code --at}, and requests to the dashboard's API on that node. */
+final class DashboardApi {
+  /** Not an option, because other users of the machine can see those. */
+  private static final String PASSWORD = "TIDEMARK_PASSWORD";
+
+  private static final int TIMEOUT_MS = 10_000;
+
+  @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
+  private CommandLine.Model.CommandSpec spec;
+
+  @Option(
+      names = "--at",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "The management port of any node (node --http), or its URL.")
+  private String at;
+
+  String at() {
+    return at;
+  }
+
+  /**
+   * @param call the path below /api/, with its query
+   */
+  URI uri(String call) {
+    Matcher parts =
+        Pattern.compile("(https?://)?([\\w.-]+|\\[[\\p{XDigit}:]+]):(\\d{1,5})(/[\\w.-]+)*/?")
+            .matcher(at);
+    if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(), "--at " + at + "; allowed: host:port");
+    }
+    return URI.create(
+        (parts.group(1) == null ? "http://" : "")
+            + at.replaceFirst("(/tidemark)?/?$", "/tidemark/api/")
+            + call);
+  }
+
+  /**
+   * @param field one that each good answer has
+   */
+  static JsonNode fetch(URI uri, ObjectMapper mapper, String field) throws IOException {
+    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    connection.setConnectTimeout(TIMEOUT_MS);
+    connection.setReadTimeout(TIMEOUT_MS);
+    String password = System.getenv(PASSWORD);
+    if (password != null) {
+      byte[] login = (":" + password).getBytes(StandardCharsets.UTF_8);
+      connection.setRequestProperty(
+          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+    }
+    int code = connection.getResponseCode();
+    try (InputStream body =
+        code == HttpURLConnection.HTTP_OK
+            ? connection.getInputStream()
+            : connection.getErrorStream()) {
+      if (code == HttpURLConnection.HTTP_UNAUTHORIZED) {
+        throw new IOException("it needs the dashboard's password in the variable " + PASSWORD);
+      }
+      boolean isJson = body != null && "application/json".equals(connection.getContentType());
+      JsonNode answer = isJson ? mapper.readTree(body) : mapper.createObjectNode();
+      if (!answer.has(field)) {
+        throw new IOException(
+            answer.path("error").asText("an unknown answer with HTTP status " + code));
+      }
+      return answer;
+    }
+  }
+}
