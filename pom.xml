@@ -34,6 +34,7 @@
     <module>examples/replicated-map</module>
     <module>examples/orders</module>
     <module>examples/projection</module>
+    <module>examples/shopping-cart</module>
   </modules>
 
   <properties>
@@ -61,6 +62,7 @@
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
+    <akka.jdbc.version>5.2.1</akka.jdbc.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
     <!-- akka -->

@@ -45,6 +45,7 @@ public final class PekkoEdition {
               "akka.version", "1.7.0",
               "akka.tck.version", "1.7.0",
               "akka.multi-node.version", "1.4.0",
+              "akka.jdbc.version", "1.1.1",
               "akka.projection.version", PROJECTION_VERSION,
               "akka.management.version", "1.1.1",
               // The translated imports are not in alphabetical order.

@@ -1,6 +1,7 @@
 /**
- * Fast fail-over of sharded entities and singletons, decided by the controller quorum. Applications
- * name the public classes only in their configuration. Start at {@link
+ * Entities without a database: Akka Persistence on the replicated log, and fast fail-over. Two
+ * includes in the configuration switch them on. Start at {@link
+ * io.tidemark.entities.JournalQueries}, {@link io.tidemark.entities.ReplicatedJournal} and {@link
  * io.tidemark.entities.EntityFailover}.
  */
 @NullMarked

@@ -1,0 +1,37 @@
+package io.tidemark.entities;
+
+import akka.serialization.SerializerWithStringManifest;
+import io.tidemark.record.NewerVersionException;
+import java.nio.ByteBuffer;
+
+/** Lets projections store a {@link JournalOffset}. {@code tidemark-journal.conf} binds it. */
+public final class JournalOffsetSerializer extends SerializerWithStringManifest {
+  private static final String VERSION = "1";
+
+  /** Made by Akka. */
+  public JournalOffsetSerializer() {}
+
+  /** Two digits: the JDBC offset store has four characters for the ID, a colon and the manifest. */
+  @Override
+  public int identifier() {
+    return 77;
+  }
+
+  @Override
+  public String manifest(Object offset) {
+    return VERSION;
+  }
+
+  @Override
+  public byte[] toBinary(Object offset) {
+    return ((JournalOffset) offset).toBytes();
+  }
+
+  @Override
+  public Object fromBinary(byte[] bytes, String manifest) {
+    if (!manifest.equals(VERSION)) {
+      throw NewerVersionException.ofKind("journal offset", manifest);
+    }
+    return JournalOffset.of(ByteBuffer.wrap(bytes));
+  }
+}

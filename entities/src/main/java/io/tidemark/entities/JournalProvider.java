@@ -1,0 +1,38 @@
+package io.tidemark.entities;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.persistence.Persistence;
+import akka.persistence.query.ReadJournalProvider;
+import akka.persistence.state.DurableStateStoreProvider;
+
+/** Gives Akka the queries and the store of durable states. Applications do not need this class. */
+public final class JournalProvider implements ReadJournalProvider, DurableStateStoreProvider {
+  private final ActorSystem<?> system;
+
+  /** Made by Akka. */
+  public JournalProvider(ExtendedActorSystem system) {
+    this.system = Adapter.toTyped(system);
+  }
+
+  @Override
+  public JournalQueries javadslReadJournal() {
+    return new JournalQueries(system);
+  }
+
+  @Override
+  public akka.persistence.query.scaladsl.ReadJournal scaladslReadJournal() {
+    return new ScalaQueries(javadslReadJournal(), Persistence.get(system));
+  }
+
+  @Override
+  public akka.persistence.state.javadsl.DurableStateStore<Object> javadslDurableStateStore() {
+    return new DurableStates(system);
+  }
+
+  @Override
+  public akka.persistence.state.scaladsl.DurableStateStore<Object> scaladslDurableStateStore() {
+    return new ScalaDurableStates(new DurableStates(system), Persistence.get(system));
+  }
+}

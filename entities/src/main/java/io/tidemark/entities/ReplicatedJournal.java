@@ -1,0 +1,176 @@
+package io.tidemark.entities;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.japi.Pair;
+import akka.persistence.query.Offset;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.journal.JournalRecord.SnapshotRange;
+import io.tidemark.client.journal.Replay;
+import io.tidemark.client.journal.SnapshotStore.Snapshot;
+import io.tidemark.client.journal.StoredEvent;
+import io.tidemark.client.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.entities.journal.Envelopes;
+import io.tidemark.entities.journal.JournalSources;
+import io.tidemark.entities.journal.Payloads;
+import io.tidemark.entities.journal.Stores;
+import io.tidemark.stream.Head;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * The replicated journal's calls beyond Akka's API. Its stages fail with a {@link
+ * JournalException}. See docs/entities.md.
+ */
+public final class ReplicatedJournal {
+  /** The ID of the plugin for durable states, for its queries. */
+  public static final String STATE_STORE = "tidemark.entities.state-store";
+
+  private static final Duration POLL = Duration.ofMillis(20);
+
+  private final ActorSystem<?> system;
+  private final Stores stores;
+
+  private ReplicatedJournal(ActorSystem<?> system) {
+    this.system = system;
+    this.stores = Stores.of(system);
+  }
+
+  /** Starts the system's node if it does not run yet. Returns at once. */
+  public static ReplicatedJournal get(ActorSystem<?> system) {
+    return new ReplicatedJournal(system);
+  }
+
+  /**
+   * Removes the events, snapshots and durable state of an entity, and its sequence number. Stop the
+   * entity first. A recovery finds nothing from now on; the cleaner erases the bytes later. After a
+   * failure, call it again.
+   */
+  public CompletionStage<Done> purge(String persistenceId) {
+    return stores.call(
+        it ->
+            it.events()
+                .purge(persistenceId)
+                .thenApplyAsync(done -> Done.getInstance(), system.executionContext()));
+  }
+
+  /**
+   * The state of an event-sourced entity at a past moment, by the clocks of its writers. If its
+   * first events are deleted, it starts from a snapshot that was saved before that moment.
+   *
+   * @param eventHandler gets the events as the journal has them: after the event adapters of the
+   *     configuration, but before that of a behavior
+   * @param <E> type of events
+   * @param <S> type of the state, and of its snapshots
+   */
+  public <E, S> CompletionStage<S> stateAt(
+      String persistenceId, Instant moment, S emptyState, BiFunction<S, E, S> eventHandler) {
+    Past<E, S> past = new Past<>(StreamId.Kind.EVENTS.of(persistenceId), moment, eventHandler);
+    return stores.call(
+        it -> it.events().head(persistenceId).thenCompose(head -> past.of(it, head, emptyState)));
+  }
+
+  /**
+   * Completes when a projection has handled all events that an entity has now. It must be one that
+   * gets the entity's last event.
+   *
+   * @param storedOffset reads the projection's offset, as {@code ProjectionManagement.getOffset}
+   *     does. It is called every 20 ms
+   * @param timeout then the stage fails with {@link ErrorCode#REQUEST_TIMED_OUT}
+   */
+  public CompletionStage<Done> awaitProjection(
+      String persistenceId,
+      Supplier<CompletionStage<Optional<Offset>>> storedOffset,
+      Duration timeout) {
+    int partition = StreamId.Kind.EVENTS.of(persistenceId).partition();
+    String late =
+        "Entity %s: the projection has not handled its events within %s; check that it runs"
+            .formatted(persistenceId, timeout);
+    return stores
+        .call(it -> it.events().lastEventOffset(persistenceId))
+        .thenCompose(
+            last ->
+                Source.tick(Duration.ZERO, POLL, last)
+                    .mapAsync(1, tick -> storedOffset.get())
+                    .filter(
+                        stored ->
+                            last < 0
+                                || stored.orElse(null) instanceof JournalOffset offset
+                                    && offset.isAfter(partition, last))
+                    .takeWithin(timeout)
+                    .runWith(Sink.headOption(), system))
+        .thenApply(
+            seen ->
+                seen.map(it -> Done.getInstance())
+                    .orElseThrow(() -> new JournalException(ErrorCode.REQUEST_TIMED_OUT, late)));
+  }
+
+  /** The fold of an entity's events up to a moment. */
+  private final class Past<E, S> {
+    private final StreamId id;
+    private final Instant moment;
+    private final BiFunction<S, E, S> handler;
+
+    Past(StreamId id, Instant moment, BiFunction<S, E, S> handler) {
+      this.id = id;
+      this.moment = moment;
+      this.handler = handler;
+    }
+
+    CompletionStage<S> of(Stores.Started started, Head head, S empty) {
+      Replay all = started.events().replay(id.persistenceId(), head, 1, Long.MAX_VALUE);
+      if (!all.hasNext()) {
+        return CompletableFuture.completedFuture(empty);
+      }
+      return all.next()
+          .thenCompose(
+              first ->
+                  all.deletedTo() == 0
+                      ? fold(empty, Source.from(first).concat(JournalSources.of(all)))
+                      : fromSnapshot(started, head, all.deletedTo()));
+    }
+
+    @SuppressWarnings("unchecked")
+    private CompletionStage<S> fromSnapshot(Stores.Started started, Head head, long deletedTo) {
+      String entity = id.persistenceId();
+      String lost =
+          "Entity %s: its events up to %d are deleted, and no later snapshot is as old as %s"
+              .formatted(entity, deletedTo, moment);
+      return started
+          .snapshots()
+          .load(entity, new SnapshotRange(deletedTo, Long.MAX_VALUE, 0, moment.toEpochMilli()))
+          .thenCompose(
+              found -> {
+                Snapshot snapshot =
+                    found.orElseThrow(
+                        () -> new JournalException(ErrorCode.SNAPSHOT_NOT_FOUND, lost));
+                long from = snapshot.sequenceNr() + 1;
+                return fold(
+                    (S) new Payloads(system).read(entity, snapshot.state()),
+                    JournalSources.of(started.events().replay(entity, head, from, Long.MAX_VALUE)));
+              });
+    }
+
+    private CompletionStage<S> fold(S start, Source<StoredEvent, NotUsed> events) {
+      Envelopes envelopes = new Envelopes(system);
+      // Streams allow no null, which is a usual empty state.
+      return events
+          .takeWhile(it -> !Instant.ofEpochMilli(it.timestamp()).isAfter(moment))
+          .mapConcat(it -> envelopes.<E>numbered(id, it))
+          .runFold(
+              Pair.create(start, 0),
+              (state, it) -> Pair.create(handler.apply(state.first(), it.event()), 0),
+              system)
+          .thenApply(Pair::first);
+    }
+  }
+}

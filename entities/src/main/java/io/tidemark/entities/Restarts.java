@@ -1,0 +1,50 @@
+package io.tidemark.entities;
+
+import akka.NotUsed;
+import akka.stream.RestartSettings;
+import akka.stream.javadsl.RestartSource;
+import akka.stream.javadsl.Source;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Restarts projections and outboxes after a failure. */
+final class Restarts {
+  private static final Logger LOG = LoggerFactory.getLogger(Restarts.class);
+  private static final RestartSettings BACKOFF =
+      RestartSettings.create(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2)
+          .withMaxRestarts(Integer.MAX_VALUE, Duration.ofSeconds(30))
+          .withLogSettings(RestartSettings.createLogSettings(akka.event.Logging.DebugLevel()));
+
+  private Restarts() {}
+
+  static <T> Source<T, NotUsed> forEver(String what, Supplier<Source<T, ?>> source) {
+    return RestartSource.withBackoff(
+        BACKOFF,
+        () ->
+            Source.lazySource(() -> source.get().mapMaterializedValue(it -> NotUsed.getInstance()))
+                .watchTermination(
+                    (started, ended) ->
+                        ended.whenComplete(
+                            (done, failure) -> {
+                              if (failure != null && !isShutdown(failure)) {
+                                LOG.warn(
+                                    "{} has failed, and restarts at its offset", what, failure);
+                              }
+                            })));
+  }
+
+  private static boolean isShutdown(Throwable failure) {
+    return failure instanceof akka.stream.AbruptStageTerminationException;
+  }
+
+  /** A name becomes a part of actor names and group IDs. */
+  static String checked(String name) {
+    if (!name.matches("[\\w.-]{1,100}")) {
+      throw new IllegalArgumentException(
+          "invalid name '%s'; allowed: 1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'".formatted(name));
+    }
+    return name;
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.entities.journal;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.Persistence;
+import akka.persistence.journal.EventAdapters;
+import akka.persistence.query.Offset;
+import akka.persistence.query.typed.EventEnvelope;
+import io.tidemark.client.journal.StoredEvent;
+import io.tidemark.client.journal.StreamId;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Turns stored events into those of the application, through the journal's event adapters. */
+public final class Envelopes {
+  private final Payloads payloads;
+  private final EventAdapters adapters;
+
+  public Envelopes(ActorSystem<?> system) {
+    this.payloads = new Payloads(system);
+    this.adapters = Persistence.get(system).adaptersFor(JournalPlugin.ID);
+  }
+
+  /** An adapter may make any number of events from one. Each still needs its offset. */
+  @SuppressWarnings("unchecked")
+  public <E> List<Function<Offset, EventEnvelope<E>>> of(StreamId id, StoredEvent stored) {
+    String entity = id.persistenceId();
+    Object event = payloads.read(entity, stored.payload());
+    Option<Object> metadata = payloads.readMetadata(entity, stored.metadata());
+    var adapted = adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
+    return CollectionConverters.asJava(adapted.events()).stream()
+        .<Function<Offset, EventEnvelope<E>>>map(
+            it ->
+                offset ->
+                    new EventEnvelope<>(
+                        offset,
+                        entity,
+                        stored.sequenceNr(),
+                        Option.apply((E) it),
+                        stored.timestamp(),
+                        metadata,
+                        id.entityType(),
+                        id.slice()))
+        .toList();
+  }
+
+  /** Those of a record's events that match. */
+  public <E> List<Function<Offset, EventEnvelope<E>>> of(
+      LogEntry entry, Predicate<StoredEvent> matches) {
+    return entry.events().stream()
+        .filter(matches)
+        .flatMap(it -> this.<E>of(entry.id(), it).stream())
+        .toList();
+  }
+
+  /** With the sequence number as the offset. */
+  public <E> List<EventEnvelope<E>> numbered(StreamId id, StoredEvent stored) {
+    Offset offset = Offset.sequence(stored.sequenceNr());
+    return this.<E>of(id, stored).stream().map(it -> it.apply(offset)).toList();
+  }
+}

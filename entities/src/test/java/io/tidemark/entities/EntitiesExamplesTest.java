@@ -1,0 +1,130 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.all;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.entities.SharedNode.system;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.AskPattern;
+import akka.persistence.query.Offset;
+import akka.persistence.query.typed.EventEnvelope;
+import akka.persistence.typed.PersistenceId;
+import akka.persistence.typed.javadsl.CommandHandler;
+import akka.persistence.typed.javadsl.EventHandler;
+import akka.persistence.typed.javadsl.EventSourcedBehavior;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.serialization.Serializer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The code of docs/entities.md. */
+@ExtendWith(SharedNode.class)
+class EntitiesExamplesTest {
+  static final class Account extends EventSourcedBehavior<Account.Deposit, Integer, Integer> {
+    record Deposit(int cents, ActorRef<Integer> replyTo) {}
+
+    Account(String id) {
+      super(PersistenceId.of("Account", id));
+    }
+
+    @Override
+    public Integer emptyState() {
+      return 0;
+    }
+
+    @Override
+    public CommandHandler<Deposit, Integer, Integer> commandHandler() {
+      return (balance, it) -> Effect().persist(it.cents()).thenReply(it.replyTo(), now -> now);
+    }
+
+    @Override
+    public EventHandler<Integer, Integer> eventHandler() {
+      return Integer::sum;
+    }
+  }
+
+  private final Map<Long, Integer> stored = new ConcurrentHashMap<>();
+
+  private CompletionStage<?> store(EventEnvelope<Integer> it) {
+    stored.put(it.sequenceNr(), it.event());
+    return CompletableFuture.completedFuture(Done.getInstance());
+  }
+
+  @Test
+  void each_example_of_the_page_is_in_this_class() throws IOException {
+    String source =
+        Files.readString(Path.of("src/test/java/io/tidemark/entities/EntitiesExamplesTest.java"));
+    List<String> examples =
+        Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL)
+            .matcher(Files.readString(Path.of("../docs/entities.md")))
+            .results()
+            .map(it -> it.group(1))
+            .toList();
+
+    assertEquals(7, examples.size());
+    for (String it : examples) {
+      assertTrue(source.replaceAll("\\s", "").contains(it.replaceAll("\\s", "")), it);
+    }
+  }
+
+  @Test
+  void a_deposit_reaches_queries_a_projection_and_an_outbox_until_the_account_is_purged() {
+    TidemarkClient tidemark = Tidemark.get(system).client();
+    SharedNode.kit.createTopic("deposits", 1);
+    JournalProjection totals =
+        JournalProjection.<Integer>start(system, "totals", "Account", it -> store(it));
+    Outbox outbox =
+        Outbox.<Integer, String, String>start(
+            system,
+            "deposits",
+            "Account",
+            ProducerSettings.create(tidemark, Serializer.string(), Serializer.string()),
+            it -> List.of(new ProducerRecord<>("deposits", it.persistenceId(), "+" + it.event())));
+
+    result(
+        AskPattern.<Account.Deposit, Integer>ask(
+            system.systemActorOf(new Account("anna"), "anna", Props.empty()),
+            replyTo -> new Account.Deposit(5, replyTo),
+            Duration.ofSeconds(60),
+            system.scheduler()));
+
+    Source<EventEnvelope<Integer>, NotUsed> deposits =
+        JournalQueries.get(system).currentEventsBySlices("Account", 0, 1023, Offset.noOffset());
+    assertEquals(List.of(5), all(deposits.map(EventEnvelope::event)));
+    CompletionStage<Done> seen = totals.awaitEventsOf("Account|anna", Duration.ofSeconds(60));
+    result(seen);
+    assertEquals(Map.of(1L, 5), stored);
+    assertEquals(List.of("+5"), SharedNode.awaitMessages(SharedNode.kit, "deposits", 1));
+    Instant moment = Instant.now();
+    CompletionStage<Integer> balance =
+        ReplicatedJournal.get(system)
+            .stateAt("Account|anna", moment, 0, (Integer sum, Integer cents) -> sum + cents);
+    assertEquals(5, result(balance));
+
+    outbox.stop();
+    result(Outbox.remove(system, "deposits"));
+    CompletionStage<Done> purged = ReplicatedJournal.get(system).purge("Account|anna");
+    result(purged);
+    assertEquals(List.of(), Notebook.of("Account|anna").recovered());
+  }
+}

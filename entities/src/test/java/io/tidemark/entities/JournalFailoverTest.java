@@ -1,0 +1,143 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.result;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.client.journal.StreamId;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The journal on three nodes. Its users run on node 1, while the other two are killed in turns. */
+@Tag("long")
+class JournalFailoverTest {
+  private static final int KILLS = Integer.getInteger("tidemark.journal.kills", 2);
+  private static final int HISTORY = Integer.getInteger("tidemark.journal.history", 50_000);
+
+  private static TidemarkTestKit kit;
+  private static ActorSystem<Void> node;
+
+  @BeforeAll
+  static void start() {
+    kit = TidemarkTestKit.threeNodes().withSettings(SharedNode.SETTINGS).start();
+    node = kit.node(1);
+    notebook("first").write("a");
+    kit.awaitInSync("__journal");
+  }
+
+  @AfterAll
+  static void stop() {
+    kit.close();
+  }
+
+  private static Notebook notebook(String id) {
+    return Notebook.of(node, id, "", "");
+  }
+
+  /** Repeats the work until the kills have ended. */
+  private static void duringKills(int kills, Runnable work) {
+    CompletableFuture<Void> killer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; i < kills; i++) {
+                int victim = awaitLeaderOtherThanNode1();
+                kit.kill(victim);
+                kit.restart(victim);
+                kit.awaitInSync("__journal");
+              }
+            },
+            task -> new Thread(task).start());
+    try {
+      do {
+        work.run();
+      } while (!killer.isDone());
+    } finally {
+      killer.join();
+    }
+  }
+
+  private static int awaitLeaderOtherThanNode1() {
+    for (int partition = 0; partition < StreamId.PARTITIONS; partition++) {
+      kit.client()
+          .admin()
+          .electPreferredLeader("__journal", partition)
+          .toCompletableFuture()
+          .handle((done, failure) -> 0)
+          .join();
+    }
+    int partition = ThreadLocalRandom.current().nextInt(StreamId.PARTITIONS);
+    return IntStream.range(0, StreamId.PARTITIONS)
+        .map(it -> kit.leader("__journal", (partition + it) % StreamId.PARTITIONS))
+        .filter(it -> it != 1)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void all_suites_pass_on_a_node_without_replicas_while_leaders_are_killed(
+      @TempDir Path directory) {
+    try (ClassicNode fourth = ClassicNode.start(node, directory, false)) {
+      duringKills(
+          KILLS,
+          () -> {
+            Tck.assertJournalPasses(fourth.system());
+            Tck.assertSnapshotStorePasses(fourth.system());
+            Tck.assertPerformancePasses(fourth.system());
+            assertAll(
+                DurableStateTck.tests(Adapter.toTyped(fourth.system()))
+                    .map(DynamicTest::getExecutable));
+          });
+    }
+  }
+
+  @Test
+  void j08_large_snapshots_and_an_outbox_lose_and_repeat_nothing_while_a_leader_is_killed() {
+    kit.createTopic("letters", 1);
+    List<Outbox> outboxes =
+        Stream.of(1, 2, 3).map(it -> JournalQueriesTest.startOutbox(kit.node(it))).toList();
+    List<String> letters = new ArrayList<>();
+    duringKills(
+        1,
+        () -> {
+          String id = "Letter|" + letters.size() * 7919;
+          String snapshot = id + "x".repeat(20 << 20);
+          notebook(id).write(id).save(snapshot);
+          letters.add(id);
+          assertTrue(List.of(snapshot).equals(notebook(id).recovered()));
+        });
+    notebook("Letter|last").write("last");
+    letters.add("last");
+
+    List<String> read = SharedNode.awaitMessages(kit, "letters", letters.size());
+
+    assertEquals(letters.stream().sorted().toList(), read.stream().sorted().toList());
+    outboxes.get(0).stop();
+  }
+
+  @Test
+  void j12_a_long_history_is_replayed_in_order_with_a_bounded_mailbox() {
+    Notebook notebook = notebook("j12");
+    for (int i = 0; i < HISTORY; i += 1_000) {
+      notebook.write(IntStream.range(i, i + 1_000).boxed().toArray());
+    }
+    SlowReader.Result result = SlowReader.recover(node, "j12");
+
+    assertEquals(HISTORY, result.events());
+    assertTrue(result.longestQueue() < 15_000, result::toString);
+  }
+}

@@ -1,0 +1,271 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.all;
+import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.entities.SharedNode.system;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Props;
+import akka.persistence.journal.Tagged;
+import akka.persistence.query.EventEnvelope;
+import akka.persistence.query.Offset;
+import akka.projection.ProjectionBehavior;
+import akka.projection.ProjectionId;
+import akka.projection.eventsourced.javadsl.EventSourcedProvider;
+import akka.projection.javadsl.ProjectionManagement;
+import akka.projection.javadsl.SourceProvider;
+import akka.projection.jdbc.JdbcSession;
+import akka.projection.jdbc.javadsl.JdbcHandler;
+import akka.projection.jdbc.javadsl.JdbcProjection;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@ExtendWith(SharedNode.class)
+class JournalQueriesTest {
+  private static final Duration LONG = Duration.ofSeconds(60);
+
+  private final JournalQueries queries = JournalQueries.get(system);
+
+  private static Tagged tagged(String event, String tag) {
+    return new Tagged(event, Set.of(tag));
+  }
+
+  private static List<Object> events(Source<EventEnvelope, NotUsed> source) {
+    return all(source.map(EventEnvelope::event));
+  }
+
+  @Test
+  void queries_by_id_keep_to_their_limits_and_apply_the_event_adapters() {
+    Notebook notebook = Notebook.of("ById|1").write("a", "b").write(7L);
+    var live = queries.eventsByPersistenceId("ById|1", 2, 5).runWith(Sink.seq(), system);
+    notebook.write("d").write("e", "f");
+
+    assertEquals(
+        List.of("b", "v2:7a", "v2:7b", "d"),
+        events(queries.currentEventsByPersistenceId("ById|1", 2, 4)));
+    assertEquals(
+        List.of(2L, 3L, 3L, 4L, 5L), result(live).stream().map(EventEnvelope::sequenceNr).toList());
+    assertEquals("d", result(queries.loadEnvelope("ById|1", 4)).event());
+    assertTrue(result(queries.timestampOf("ById|1", 4)).isPresent());
+    assertEquals(Optional.empty(), result(queries.timestampOf("ById|1", 7)));
+    assertSays(failureOf(queries.loadEnvelope("ById|1", 7)), "ById|1 has no event 7");
+  }
+
+  @Test
+  void j09_a_query_by_tag_continues_after_each_offset_also_inside_an_atomic_write() {
+    Notebook.of("Tag|1").write(tagged("a", "j09"), "b", tagged("c", "j09"), tagged("d", "j09"));
+    Notebook.of("Tag|x2").write(tagged("e", "j09"), tagged("f", "other"));
+
+    List<EventEnvelope> found = all(queries.currentEventsByTag("j09", Offset.noOffset()));
+
+    List<Object> left = new ArrayList<>(found.stream().map(EventEnvelope::event).toList());
+    assertEquals(List.of("a", "c", "d"), left.stream().filter(it -> !it.equals("e")).toList());
+    assertEquals(4, left.size());
+    for (EventEnvelope it : found) {
+      left.remove(it.event());
+      var serializer = new JournalOffsetSerializer();
+      Offset stored = (Offset) serializer.fromBinary(serializer.toBinary(it.offset()), "1");
+      assertEquals(
+          left.stream().map(Object::toString).sorted().toList(),
+          events(queries.currentEventsByTag("j09", stored)).stream()
+              .map(Object::toString)
+              .sorted()
+              .toList());
+    }
+  }
+
+  @Test
+  void ranges_of_slices_have_each_event_once_and_reject_an_offset_of_a_narrower_range() {
+    List<String> ids =
+        IntStream.range(0, 12).mapToObj(it -> "Sliced|" + it * 7919).sorted().toList();
+    ids.forEach(it -> Notebook.of(it).write("a"));
+
+    var found =
+        all(
+            Source.from(queries.sliceRanges(32))
+                .flatMapConcat(
+                    it ->
+                        queries.currentEventsBySlices(
+                            "Sliced", it.first(), it.second(), Offset.noOffset())));
+
+    assertEquals(ids, found.stream().map(it -> it.persistenceId()).sorted().toList());
+    Offset narrow = found.get(0).offset();
+    assertThrows(
+        IllegalArgumentException.class, () -> queries.eventsBySlices("Sliced", 0, 1023, narrow));
+    assertThrows(
+        IllegalArgumentException.class, () -> queries.eventsByTag("a", Offset.sequence(1)));
+  }
+
+  @Test
+  void the_list_of_ids_has_each_entity_once_and_no_purged_one() {
+    Notebook.of("Listed|1").write("a").write("b").delete(2);
+    Notebook.of("Listed|2").write("a");
+    result(ReplicatedJournal.get(system).purge("Listed|2"));
+    var live = queries.persistenceIds().filter("Listed|3"::equals).runWith(Sink.head(), system);
+
+    assertEquals(
+        List.of("Listed|1"),
+        all(queries.currentPersistenceIds().filter(it -> it.startsWith("Listed"))));
+    Notebook.of("Listed|3").write("a");
+    assertEquals("Listed|3", result(live));
+  }
+
+  private record Session(Connection connection) implements JdbcSession {
+    static Session open() {
+      try {
+        Connection opened = DriverManager.getConnection("jdbc:h2:mem:journal;DB_CLOSE_DELAY=-1");
+        opened.setAutoCommit(false);
+        return new Session(opened);
+      } catch (SQLException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+
+    @Override
+    public <R> R withConnection(akka.japi.function.Function<Connection, R> work) throws Exception {
+      return work.apply(connection);
+    }
+
+    @Override
+    public void commit() throws SQLException {
+      connection.commit();
+    }
+
+    @Override
+    public void rollback() throws SQLException {
+      connection.rollback();
+    }
+
+    @Override
+    public void close() throws SQLException {
+      connection.close();
+    }
+  }
+
+  /** Notes each event, but fails at the first "b". */
+  private static final class Seen {
+    private final List<String> events = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean hasFailed = new AtomicBoolean();
+
+    void add(String event) {
+      if (event.equals("b") && hasFailed.compareAndSet(false, true)) {
+        throw new IllegalStateException("planted");
+      }
+      events.add(event);
+    }
+  }
+
+  @Test
+  void an_akka_projection_restarts_at_its_offset_in_a_database_and_a_caller_waits_for_it() {
+    result(JdbcProjection.createTablesIfNotExists(Session::open, system));
+    SourceProvider<Offset, akka.persistence.query.typed.EventEnvelope<String>> provider =
+        EventSourcedProvider.eventsBySlices(system, JournalQueries.IDENTIFIER, "Jdbc", 0, 1023);
+    ProjectionId id = ProjectionId.of("jdbc", "0");
+    Seen seen = new Seen();
+    var projection =
+        JdbcProjection.exactlyOnce(
+            id,
+            provider,
+            Session::open,
+            () ->
+                JdbcHandler.fromFunction(
+                    (session, it) -> {
+                      seen.add(it.event());
+                    }),
+            system);
+    var running =
+        system.systemActorOf(ProjectionBehavior.create(projection), "jdbc", Props.empty());
+
+    Notebook.of("Jdbc|1").write("a", "b", "c");
+    result(
+        ReplicatedJournal.get(system)
+            .awaitProjection("Jdbc|1", () -> ProjectionManagement.get(system).getOffset(id), LONG));
+
+    assertEquals(List.of("a", "b", "c"), seen.events);
+    running.tell(ProjectionBehavior.stopMessage());
+  }
+
+  @Test
+  void a_projection_with_its_offset_in_the_journal_gets_each_event_after_a_failure() {
+    Seen seen = new Seen();
+    JournalProjection projection =
+        JournalProjection.<String>start(
+            system, "own", "Own", it -> CompletableFuture.runAsync(() -> seen.add(it.event())));
+
+    Notebook.of("Own|1").write("a", "b", "c");
+    result(projection.awaitEventsOf("Own|1", LONG));
+
+    assertEquals(List.of("a", "b", "c"), seen.events.stream().distinct().toList());
+    Notebook.of("NotOwn|1").write("a");
+    assertSays(
+        failureOf(projection.awaitEventsOf("NotOwn|1", Duration.ofMillis(50))),
+        "NotOwn|1",
+        "within");
+  }
+
+  static Outbox startOutbox(ActorSystem<?> node) {
+    TidemarkClient client = Tidemark.get(node).client();
+    return Outbox.<String, String, String>start(
+        node,
+        "letters",
+        "Letter",
+        ProducerSettings.create(client, Serializer.string(), Serializer.string()),
+        it -> List.of(new ProducerRecord<>("letters", it.persistenceId(), it.event())));
+  }
+
+  @Test
+  @Tag("long")
+  void j10_a_stopped_outbox_publishes_events_that_were_deleted_meanwhile_and_each_once() {
+    TidemarkTestKit kit = SharedNode.kit;
+    kit.createTopic("letters", 1);
+    Outbox outbox = startOutbox(system);
+    Notebook notebook = Notebook.of("Letter|1").write("a");
+    assertEquals(List.of("a"), SharedNode.awaitMessages(kit, "letters", 1));
+    outbox.stop();
+
+    notebook.write("b", "c").write("d").delete(4);
+    SharedNode.compact(kit);
+    Outbox again = startOutbox(system);
+    notebook.write("e");
+
+    assertEquals(List.of("a", "b", "c", "d", "e"), SharedNode.awaitMessages(kit, "letters", 5));
+    await()
+        .atMost(LONG)
+        .until(
+            () -> {
+              SharedNode.compact(kit);
+              return all(queries.currentEventsBySlices("Letter", 0, 1023, Offset.noOffset())).size()
+                  == 1;
+            });
+    again.stop();
+    result(Outbox.remove(system, "letters"));
+  }
+}

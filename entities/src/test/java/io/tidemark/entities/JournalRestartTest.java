@@ -1,0 +1,86 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.result;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.stream.javadsl.Source;
+import io.tidemark.client.journal.EventStore;
+import io.tidemark.client.journal.JournalRecord;
+import io.tidemark.client.journal.Payload;
+import io.tidemark.client.journal.SnapshotStore;
+import io.tidemark.client.journal.StoredEvent;
+import io.tidemark.client.journal.StreamId;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.coordinator.journal.JournalStatus;
+import io.tidemark.journal.CheckpointFile;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The size of the index, and a restart. {@code -Dtidemark.journal.entities} sets their number. */
+@Tag("long")
+class JournalRestartTest {
+  private static final int ENTITIES = Integer.getInteger("tidemark.journal.entities", 20_000);
+  private static final Payload EVENT = new Payload(4, "", ByteBuffer.allocate(100));
+
+  private static CompletionStage<Void> write(EventStore store, int entity) {
+    var event = new StoredEvent(1, 0, "writer", "", List.of(), EVENT, Optional.empty());
+    return store.append("E|" + entity, 0, List.of(store.entryOf("E|" + entity, List.of(event))));
+  }
+
+  private static long sum(Node node, ToLongFunction<JournalStatus> part) {
+    return node.standbys().status().stream()
+        .mapToLong(it -> part.applyAsLong((JournalStatus) it.state()))
+        .sum();
+  }
+
+  @Test
+  void the_index_is_small_and_whole_after_a_restart_from_a_checkpoint() {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings(SharedNode.SETTINGS).start()) {
+      Node before = Node.of(kit.node(1));
+      EventStore store = new EventStore(before.journal());
+      Source.range(1, ENTITIES)
+          .mapAsyncUnordered(2_000, it -> write(store, it).thenApply(done -> it))
+          .run(kit.node(1))
+          .toCompletableFuture()
+          .join();
+      // Its size alone makes its partition write a checkpoint.
+      Payload large = new Payload(4, "", ByteBuffer.allocate(17 << 20));
+      result(
+          new SnapshotStore(before.journal())
+              .save("E|1", new SnapshotStore.Snapshot(1, 0, large, Optional.empty())));
+      PartitionId partition =
+          before.journal().partitions().get(StreamId.Kind.EVENTS.of("E|1").partition());
+      CheckpointFile file =
+          CheckpointFile.of(before.storage(), PartitionReplica.persistenceId(partition, 1));
+      await().atMost(Duration.ofSeconds(60)).until(() -> file.read().isPresent());
+
+      kit.kill(1);
+      long killedAt = System.nanoTime();
+      kit.restart(1);
+      Node after = Node.of(kit.node(1));
+      await()
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> sum(after, JournalStatus::streams) == ENTITIES + 1);
+      var loaded =
+          result(new SnapshotStore(after.journal()).load("E|1", JournalRecord.SnapshotRange.ALL));
+
+      long bytes = sum(after, JournalStatus::indexBytes);
+      System.out.printf(
+          "%d entities: %d bytes of index, restart in %d ms%n",
+          ENTITIES, bytes, (System.nanoTime() - killedAt) / 1_000_000);
+      assertTrue(large.equals(loaded.orElseThrow().state()));
+      assertTrue(bytes <= (512L << 20) * ENTITIES / 10_000_000);
+    }
+  }
+}

@@ -1,0 +1,210 @@
+package io.tidemark.entities;
+
+import static io.tidemark.entities.SharedNode.all;
+import static io.tidemark.entities.SharedNode.assertSays;
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.entities.SharedNode.system;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.AskPattern;
+import akka.persistence.typed.PersistenceId;
+import akka.persistence.typed.javadsl.CommandHandler;
+import akka.persistence.typed.javadsl.EventHandler;
+import akka.persistence.typed.javadsl.EventSourcedBehavior;
+import akka.persistence.typed.javadsl.RetentionCriteria;
+import io.tidemark.client.journal.StreamId;
+import io.tidemark.entities.journal.JournalSources;
+import java.io.NotSerializableException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+@ExtendWith(SharedNode.class)
+class ReplicatedJournalTest {
+  private final ReplicatedJournal journal = ReplicatedJournal.get(system);
+
+  @Test
+  void akkas_journal_suite_passes() {
+    Tck.assertJournalPasses(system.classicSystem());
+  }
+
+  @Test
+  void akkas_snapshot_store_suite_passes() {
+    Tck.assertSnapshotStorePasses(system.classicSystem());
+  }
+
+  @Test
+  @Tag("long")
+  void akkas_performance_suite_passes(@TempDir Path directory) {
+    try (ClassicNode node = ClassicNode.start(system, directory, true)) {
+      Tck.assertPerformancePasses(node.system());
+    }
+  }
+
+  @Test
+  void j01_a_second_writer_is_refused_and_its_error_names_the_first() {
+    Notebook one = Notebook.of("j01");
+    Notebook other = Notebook.of("j01");
+    other.recovered();
+    one.write("a").write("b");
+
+    Throwable refusal = failureOf(other.writeAsync("x"));
+
+    assertSays(refusal, "Entity j01", "refuses number 1", "on node 1 has written up to 2");
+    assertEquals(List.of("a", "b"), Notebook.of("j01").recovered());
+  }
+
+  @Test
+  void j05_a_deletion_that_ends_inside_an_atomic_write_keeps_its_rest() {
+    Notebook.of("j05").write("a").write("b", "c", "d").write("e").delete(3);
+    assertEquals(List.of("d", "e"), Notebook.of("j05").recovered());
+
+    SharedNode.compact(SharedNode.kit);
+
+    assertEquals(List.of("d", "e"), Notebook.of("j05").recovered());
+  }
+
+  @Test
+  void j06_rejected_events_name_the_entity_and_a_good_one_follows() {
+    Notebook notebook = Notebook.of("j06");
+
+    Throwable unknown = failureOf(notebook.writeAsync(new Object()));
+    Throwable large = failureOf(notebook.writeAsync((Object) new byte[600_000]));
+    notebook.write("good");
+
+    assertInstanceOf(NotSerializableException.class, unknown);
+    assertSays(unknown, "Entity j06", "java.lang.Object", "serialization-bindings");
+    assertSays(large, "Entity j06", "the limit is", "Make it smaller");
+    assertEquals(List.of("good"), Notebook.of("j06").recovered());
+  }
+
+  @Test
+  void a_large_snapshot_and_a_history_of_several_pages_are_recovered() {
+    String snapshot = "0123456".repeat(100_000);
+    Notebook notebook = Notebook.of("large").write("old").save(snapshot);
+    List<Object> expected = new ArrayList<>(List.of(snapshot));
+    for (int i = 0; i < 10; i++) {
+      expected.add(("" + i).repeat(50_000));
+      notebook.write(expected.get(i + 1));
+    }
+
+    assertTrue(expected.equals(Notebook.of("large").recovered()));
+  }
+
+  @Test
+  void a_purged_entity_starts_again_and_its_bytes_leave_the_log() {
+    Notebook.of("purged").write("secret").save("secret");
+
+    result(journal.purge("purged"));
+
+    Notebook again = Notebook.of("purged");
+    assertEquals(List.of(), again.recovered());
+    again.write("new");
+    int partition = StreamId.Kind.EVENTS.of("purged").partition();
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              SharedNode.compact(SharedNode.kit);
+              return all(new JournalSources(system).partition(partition, 0, false)).stream()
+                  .filter(it -> !it.isPurge())
+                  .noneMatch(it -> UTF_8.decode(it.record().value()).toString().contains("secret"));
+            });
+    assertEquals(List.of("new"), Notebook.of("purged").recovered());
+  }
+
+  /** Returns a moment after all earlier writes, and before all later ones. */
+  private static Instant moment() {
+    Instant now = Instant.now();
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> System.currentTimeMillis() > now.toEpochMilli());
+    return now;
+  }
+
+  private CompletionStage<String> textAt(Instant moment) {
+    return journal.<String, String>stateAt("past", moment, "", String::concat);
+  }
+
+  @Test
+  void the_state_at_a_past_moment_comes_from_events_or_else_from_a_snapshot() {
+    Notebook notebook = Notebook.of("past").write("a");
+    Instant first = moment();
+    notebook.write("b").save("AB").write("c");
+    Instant third = moment();
+    notebook.write("d");
+
+    assertEquals("", result(textAt(Instant.EPOCH)));
+    assertEquals("a", result(textAt(first)));
+    assertEquals("abc", result(textAt(third)));
+    notebook.delete(2);
+    assertEquals("ABc", result(textAt(third)));
+    assertSays(failureOf(textAt(first)), "Entity past", "up to 2 are deleted");
+  }
+
+  private static final class Counter
+      extends EventSourcedBehavior<ActorRef<Integer>, Integer, Integer> {
+    Counter() {
+      super(PersistenceId.of("Counter", "typed"));
+    }
+
+    @Override
+    public Integer emptyState() {
+      return 0;
+    }
+
+    @Override
+    public CommandHandler<ActorRef<Integer>, Integer, Integer> commandHandler() {
+      return (sum, replyTo) -> Effect().persist(1).thenReply(replyTo, now -> now);
+    }
+
+    @Override
+    public EventHandler<Integer, Integer> eventHandler() {
+      return Integer::sum;
+    }
+
+    @Override
+    public RetentionCriteria retentionCriteria() {
+      return RetentionCriteria.snapshotEvery(3, 1).withDeleteEventsOnSnapshot();
+    }
+  }
+
+  @Test
+  void a_typed_entity_with_retention_keeps_its_state_while_its_events_are_deleted() {
+    ActorRef<ActorRef<Integer>> counter =
+        system.systemActorOf(new Counter(), "first", Props.empty());
+    for (int i = 1; i <= 20; i++) {
+      assertEquals(i, count(counter));
+    }
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () ->
+                all(JournalQueries.get(system).currentEventsByPersistenceId("Counter|typed", 0, 3))
+                    .isEmpty());
+
+    SharedNode.compact(SharedNode.kit);
+
+    assertEquals(21, count(system.systemActorOf(new Counter(), "second", Props.empty())));
+  }
+
+  private static int count(ActorRef<ActorRef<Integer>> counter) {
+    return result(
+        AskPattern.<ActorRef<Integer>, Integer>ask(
+            counter, replyTo -> replyTo, Duration.ofSeconds(60), system.scheduler()));
+  }
+}
