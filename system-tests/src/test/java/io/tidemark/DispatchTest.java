@@ -38,7 +38,7 @@ class DispatchTest {
           new Exemption(
               "ActiveController ControllerRequest",
               "refused: QuorumRequests gives them to the quorum",
-              "AddVoter DescribeQuorum RemoveVoter"),
+              "AddVoter DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
               "BrokerNode BrokerEffect",
               "DiskWork does the others",
@@ -57,8 +57,8 @@ class DispatchTest {
           new Exemption(
               "ControllerReplica ReplicaEffect",
               "refused: a quorum does not want them",
-              "CheckCompaction CheckRetention Clean FindAndAnswer Forward ProposeIsr Verify"
-                  + " WalkAndAnswer"),
+              "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
+                  + " ProposeIsr Verify WalkAndAnswer"),
           new Exemption(
               "DirectoryGate Verdict",
               "ControllerReplica does the first; the second needs nothing",
@@ -115,12 +115,13 @@ class DispatchTest {
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
-                  + " ActivateBroker AlterSettings ReportDisk UnpinTopic"),
+                  + " ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
           new Exemption(
               "QuorumTransport QuorumEffect",
               "ControllerReplica does the others",
               "AnswerHello AnswerVote AnswerVoterChange BecameLeader Fatal HighWatermarkMoved"
-                  + " LeaderKnown LostLeadership Replicate SnapshotLoaded TakeSnapshot"
+                  + " LeaderKnown LostLeadership RecordsRead RecoverLog Replicate SnapshotLoaded"
+                  + " SnapshotRead TakeSnapshot"
                   + " VotersAppended"),
           new Exemption(
               "ReaderActor Command",

@@ -12,7 +12,11 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.journal.Storage;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,8 +24,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -46,7 +56,14 @@ class FullDiskClusterTest {
   void startCluster() throws Exception {
     String[] mount = {"mount", "-t", "tmpfs", "-o", "size=160m", "tidemark-test", disk.toString()};
     assumeTrue(run(mount), "no file system can be mounted here");
-    cluster = new LocalCluster(disk, Map.of("tidemark.storage.segment.max-size", "1 MiB"));
+    cluster =
+        new LocalCluster(
+            disk,
+            Map.of(
+                "tidemark.storage.segment.max-size",
+                "1 MiB",
+                "tidemark.controller.snapshot-interval",
+                "4 KiB"));
     cluster.createTopic(TOPIC, 1, Map.of());
     producer =
         Producer.create(
@@ -86,6 +103,64 @@ class FullDiskClusterTest {
         () ->
             LocalCluster.IDS.forEach(
                 id -> assertNotNull(Storage.get(cluster.node(id)).diskFull(), "node " + id)));
+  }
+
+  /**
+   * Each topic needs a write of the quorum, and the ballast takes each byte that a node releases.
+   */
+  @Test
+  void the_metadata_never_goes_back_while_the_quorums_logs_fail() throws Exception {
+    List<String> stepsBack = new CopyOnWriteArrayList<>();
+    LocalCluster.IDS.forEach(id -> Node.of(cluster.node(id)).observe(watchFor(stepsBack)));
+    AtomicInteger topics = new AtomicInteger();
+
+    Awaitility.await("no node has a controller")
+        .atMost(Duration.ofSeconds(90))
+        .pollInterval(Duration.ofMillis(50))
+        .until(
+            () -> {
+              fill();
+              cluster
+                  .client()
+                  .createTopic("t".repeat(200) + topics.incrementAndGet(), 1, 1, Map.of());
+              return LocalCluster.IDS.stream().noneMatch(id -> Node.of(cluster.node(id)).isReady());
+            });
+    Files.delete(disk.resolve("ballast"));
+
+    await(send());
+    cluster.awaitWhole(TOPIC);
+    assertEquals(List.of(), stepsBack);
+  }
+
+  private static NodeObserver watchFor(List<String> stepsBack) {
+    return new NodeObserver() {
+      private long last;
+
+      @Override
+      public void metadataChanged(MetadataImage image) {
+        if (image.nextOffset() < last) {
+          stepsBack.add(last + " to " + image.nextOffset());
+        }
+        last = image.nextOffset();
+      }
+
+      @Override
+      public void processEnded(UUID incarnation) {}
+    };
+  }
+
+  @Test
+  void a_group_commits_on_nearly_full_disks() throws Exception {
+    await(send());
+    TopicPartition orders = new TopicPartition(TOPIC, 0);
+    await(cluster.client().admin().setGroupOffsets("billing", Map.of(orders, 0L)));
+    long leftFree = 15 << 20;
+    Files.write(
+        disk.resolve("ballast"),
+        new byte[(int) (Files.getFileStore(disk).getUsableSpace() - leftFree)]);
+    awaitRefusals();
+
+    await(cluster.client().admin().setGroupOffsets("billing", Map.of(orders, 1L)));
   }
 
   @Test

@@ -62,7 +62,10 @@ public final class LocalCluster implements AutoCloseable {
 
   private LocalCluster(Path dir, Map<String, ?> settings, List<Integer> started) {
     this.dir = dir;
-    this.settings = ConfigFactory.parseMap(settings);
+    // On a busy machine, a follower may wait for a processor. These tests expect it to stay in
+    // sync.
+    Map<String, String> patient = Map.of("tidemark.replication.slow-follower-time-max", "30s");
+    this.settings = ConfigFactory.parseMap(settings).withFallback(ConfigFactory.parseMap(patient));
     this.clientSystem = ActorSystem.create(Behaviors.empty(), NAME, config("tidemark-client.conf"));
     this.client =
         TidemarkClient.connect(

@@ -192,6 +192,17 @@ public final class Storage implements Extension {
     return space.usedPercent();
   }
 
+  /** How long the oldest unfinished write or flush of a journal has lasted; 0 without one. */
+  public long busyNanos() {
+    long longest = 0;
+    for (JournalWriters each : writers.values()) {
+      for (JournalWriter writer : each.all()) {
+        longest = Math.max(longest, writer.commit().progress().busyNanos());
+      }
+    }
+    return longest;
+  }
+
   DiskSpace space() {
     return space;
   }

@@ -21,6 +21,8 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.ConfirmSession.class, name = "confirm-session"),
   @JsonSubTypes.Type(value = ControllerRequest.RevokeLease.class, name = "revoke-lease"),
   @JsonSubTypes.Type(value = ControllerRequest.ReportReplicas.class, name = "report-replicas"),
+  @JsonSubTypes.Type(value = ControllerRequest.StepAside.class, name = "step-aside"),
+  @JsonSubTypes.Type(value = ControllerRequest.ResignController.class, name = "resign-controller"),
   @JsonSubTypes.Type(value = ControllerRequest.CreateTopic.class, name = "create-topic"),
   @JsonSubTypes.Type(
       value = ControllerRequest.CreateInternalTopic.class,
@@ -177,6 +179,28 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     refuses if either broker, or the controller itself, has changed since
    */
   record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Takes offline each replica that this broker leads, if another replica is in sync. The broker's
+   * disk hangs, is slow or is full. {@link ReportReplicas} takes them online again.
+   *
+   * @param keepsMinInsync whether a replica stays if the ISR would fall below min ISR without it
+   */
+  record StepAside(int brokerId, long brokerEpoch, boolean keepsMinInsync)
+      implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
+  /** Makes the controller resign if it runs on this broker, whose disk hangs. */
+  record ResignController(int brokerId) implements ControllerRequest {
     @Override
     public Access access() {
       return Access.CLUSTER_ACTION;

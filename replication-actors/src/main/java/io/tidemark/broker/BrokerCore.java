@@ -6,9 +6,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.ControllerRequest.ResignController;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
@@ -40,6 +42,7 @@ public class BrokerCore {
    * @param stored replicas with data on this broker's disk
    * @param quarantined replicas with a damaged log in the separate folder on this disk
    * @param voters number of voters in the controller quorum, which is the minimum number of brokers
+   * @param flushTimeMaxMs a disk hangs when a write or flush has lasted this long
    * @param uuids creates new IDs for incarnations and topics
    */
   public record Setup(
@@ -47,6 +50,7 @@ public class BrokerCore {
       Collection<PartitionId> stored,
       Collection<PartitionId> quarantined,
       int voters,
+      long flushTimeMaxMs,
       Supplier<UUID> uuids) {}
 
   private final int voters;
@@ -55,6 +59,7 @@ public class BrokerCore {
   private final ReplicaViews views;
   private final ReplicaLogs logs;
   private final LogRepairs repairs;
+  private final DiskHealth disk;
   private final ControllerLink link;
   private final BrokerMetadataCache cluster = new BrokerMetadataCache();
   private final Readiness readiness;
@@ -62,6 +67,7 @@ public class BrokerCore {
   private long lastRequestId;
   private long reportId = -1;
   private long reportAt;
+  private long resignAt;
   private long createInternalAt;
   private boolean leaves;
   private String lastRefusal = "";
@@ -74,6 +80,7 @@ public class BrokerCore {
     this.views = new ReplicaViews(self, setup.stored(), this::mayTake);
     this.logs = new ReplicaLogs(self);
     this.repairs = new LogRepairs(self, setup.quarantined());
+    this.disk = new DiskHealth(self, setup.flushTimeMaxMs() * 1_000_000);
     this.link = new ControllerLink(this::nextRequestId);
     this.readiness = new Readiness(self, voters);
   }
@@ -113,8 +120,10 @@ public class BrokerCore {
       damageFound(found, now, out);
     } else if (input instanceof BrokerInput.LogQuarantined done) {
       logQuarantined(done.partition(), now, out);
-    } else if (input instanceof BrokerInput.DiskFull) {
-      repairs.makeRoom(now, out);
+    } else if (input instanceof BrokerInput.DiskChecked checked) {
+      diskChecked(checked, now, out);
+    } else if (input instanceof BrokerInput.DiskIsSlow) {
+      disk.isSlow(now);
     } else if (input instanceof BrokerInput.Mended mended) {
       mended(mended, now, out);
     } else if (input instanceof BrokerInput.RangeFetched answer) {
@@ -293,6 +302,23 @@ public class BrokerCore {
     reportReplicas(now, out);
   }
 
+  private void diskChecked(BrokerInput.DiskChecked checked, long now, List<BrokerEffect> out) {
+    if (disk.checked(checked, now, out)) {
+      logs.changed();
+    }
+    if (checked.full()) {
+      repairs.makeRoom(now, out);
+    }
+    if (disk.hasNewSpace(checked)) {
+      logs.retryAll(now);
+    }
+    boolean isController = link.isReachable() && cluster.controller() == self();
+    if (isController && disk.isUnfitForController() && now >= resignAt) {
+      resignAt = now + REPORT_AGAIN_NANOS;
+      out.add(new AskController(nextRequestId(), new ResignController(self())));
+    }
+  }
+
   private void damageFound(BrokerInput.DamageFound found, long now, List<BrokerEffect> out) {
     PartitionId partition = found.partition();
     if (repairs.found(partition)) {
@@ -367,7 +393,9 @@ public class BrokerCore {
   /** Compares the replicas with the metadata, so that lost or outdated reports are repeated. */
   private void reportReplicas(long now, List<BrokerEffect> out) {
     if (now >= reportAt && link.isReachable() && lifecycle.brokerEpoch() >= 0) {
-      logs.unreported(image, lifecycle.brokerEpoch(), repairs)
+      logs.unreported(image, lifecycle.brokerEpoch(), repairs, disk)
+          .map(ControllerRequest.class::cast)
+          .or(() -> disk.handOver(image, lifecycle.brokerEpoch()))
           .ifPresent(
               report -> {
                 reportId = nextRequestId();

@@ -79,8 +79,16 @@ public sealed interface BrokerInput {
   /** The replica's log was moved to the separate folder. */
   record LogQuarantined(PartitionId partition) implements BrokerInput {}
 
-  /** The disk is full and rejects records. */
-  record DiskFull() implements BrokerInput {}
+  /**
+   * The state of the disk; expected before each {@link TimePassed}.
+   *
+   * @param busyNanos how long the oldest unfinished write or flush has lasted; 0 without one
+   * @param full whether the node rejects records
+   */
+  record DiskChecked(long busyNanos, boolean full, long freeBytes) implements BrokerInput {}
+
+  /** A leader has found this disk much slower than those of its followers. */
+  record DiskIsSlow() implements BrokerInput {}
 
   /** The replica has started and recovered its log. */
   record ReplicaRecovered(PartitionId partition) implements BrokerInput {}

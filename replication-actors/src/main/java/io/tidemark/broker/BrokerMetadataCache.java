@@ -38,6 +38,11 @@ final class BrokerMetadataCache {
     controller = leader;
   }
 
+  /** −1 when unknown. */
+  int controller() {
+    return controller;
+  }
+
   boolean lacks(String topic) {
     return !isCurrent || !image.topicsByName().containsKey(topic);
   }

@@ -133,13 +133,22 @@ final class ReplicaLogs {
     return log == null || (log.retryAt == Long.MAX_VALUE && !leadsAgain);
   }
 
+  /** Ends the pauses of all failed logs, because the disk has space again. */
+  void retryAll(long now) {
+    for (Log log : logs.values()) {
+      log.delay = 0;
+      log.retryAt = log.retryAt == Long.MAX_VALUE ? log.retryAt : now;
+    }
+  }
+
   /** Allows the replica to start immediately. */
   void startNow(PartitionId partition) {
     logs.computeIfAbsent(partition, id -> new Log()).retryAt = Long.MAX_VALUE;
   }
 
   /** The facts that the controller does not have yet. */
-  Optional<ReportReplicas> unreported(MetadataImage image, long brokerEpoch, LogRepairs repairs) {
+  Optional<ReportReplicas> unreported(
+      MetadataImage image, long brokerEpoch, LogRepairs repairs, DiskHealth disk) {
     Broker me = image.brokers().get(self);
     if (image == reported || me == null || me.epoch() != brokerEpoch) {
       return Optional.empty();
@@ -162,7 +171,10 @@ final class ReplicaLogs {
         }
       } else if (log != null && log.failure != null && !isOffline) {
         offline.add(partition);
-      } else if (log != null && log.failure == null && isOffline) {
+      } else if (log != null
+          && log.failure == null
+          && isOffline
+          && disk.mayReturn(image, partition)) {
         online.add(partition);
       }
     }
@@ -186,8 +198,8 @@ final class ReplicaLogs {
   /** A follower that still works must not stop the writes. A leader's readers have no other way. */
   private boolean mayLeave(MetadataImage image, PartitionId partition) {
     PartitionState state = image.partition(partition);
-    int min = image.topicsById().get(partition.topicId()).config().minInsyncReplicas();
-    return state.leader() == self || state.isr().size() > Math.min(min, state.replicationFactor());
+    return state.leader() == self
+        || state.isr().size() > OfflineReplicas.minInsync(image, partition);
   }
 
   private static List<PartitionId> first(List<PartitionId> all) {

@@ -173,6 +173,9 @@ final class ActiveController {
     if (request instanceof ReportReplicas r) {
       return OfflineReplicas.report(r, changes);
     }
+    if (request instanceof ControllerRequest.StepAside r) {
+      return OfflineReplicas.stepAside(r, changes);
+    }
     if (request instanceof CreateTopic r) {
       return TopicCreation.create(r, topicDefaults, changes);
     }

@@ -7,6 +7,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
+import io.tidemark.protocol.ControllerRequest.StepAside;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
@@ -30,13 +31,8 @@ public final class OfflineReplicas {
 
   static ControllerResponse report(ReportReplicas request, MetadataBatchBuilder changes) {
     int id = request.brokerId();
-    Broker broker = changes.image().brokers().get(id);
-    if (broker == null || broker.epoch() != request.brokerEpoch()) {
-      return refuse(
-          ErrorCode.STALE_BROKER_EPOCH,
-          "broker %d reports replicas with epoch %d, which is not its current epoch",
-          id,
-          request.brokerEpoch());
+    if (!isCurrent(id, request.brokerEpoch(), changes.image())) {
+      return stale(id, request.brokerEpoch());
     }
     if (isMalformed(request.offline())
         || isMalformed(request.damaged())
@@ -50,8 +46,7 @@ public final class OfflineReplicas {
     for (PartitionId partition : request.offline()) {
       PartitionState state = changes.image().partition(partition);
       if (state != null && state.replicas().contains(id) && !state.offline().contains(id)) {
-        setOffline(partition, id, true, changes);
-        changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), true));
+        takeOffline(partition, id, changes);
       }
     }
     request.damaged().forEach(partition -> markDamaged(partition, id, changes));
@@ -63,6 +58,50 @@ public final class OfflineReplicas {
       }
     }
     return new Done(ErrorCode.NONE);
+  }
+
+  /** The controller decides who can be spared, because several brokers may ask at the same time. */
+  static ControllerResponse stepAside(StepAside request, MetadataBatchBuilder changes) {
+    if (!isCurrent(request.brokerId(), request.brokerEpoch(), changes.image())) {
+      return stale(request.brokerId(), request.brokerEpoch());
+    }
+    for (PartitionId partition : changes.image().partitionsOn(request.brokerId())) {
+      if (handsOver(request, partition, changes.image())) {
+        takeOffline(partition, request.brokerId(), changes);
+      }
+    }
+    return new Done(ErrorCode.NONE);
+  }
+
+  /** Returns whether the request would move this partition's leadership. */
+  public static boolean handsOver(StepAside request, PartitionId partition, MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    return state.leader() == request.brokerId()
+        && hasOtherInSyncReplica(image, partition, request.brokerId())
+        && (!request.keepsMinInsync() || state.isr().size() > minInsync(image, partition));
+  }
+
+  public static int minInsync(MetadataImage image, PartitionId partition) {
+    int replicas = image.partition(partition).replicationFactor();
+    return image.topicsById().get(partition.topicId()).config().minIsr(replicas);
+  }
+
+  private static boolean isCurrent(int id, long brokerEpoch, MetadataImage image) {
+    Broker broker = image.brokers().get(id);
+    return broker != null && broker.epoch() == brokerEpoch;
+  }
+
+  private static ControllerResponse stale(int id, long brokerEpoch) {
+    return refuse(
+        ErrorCode.STALE_BROKER_EPOCH,
+        "broker %d reports replicas with epoch %d, which is not its current epoch",
+        id,
+        brokerEpoch);
+  }
+
+  private static void takeOffline(PartitionId partition, int id, MetadataBatchBuilder changes) {
+    setOffline(partition, id, true, changes);
+    changes.reelect(partition, (election, now) -> election.leave(now, Set.of(id), true));
   }
 
   /**

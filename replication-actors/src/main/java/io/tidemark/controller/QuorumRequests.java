@@ -24,6 +24,9 @@ public final class QuorumRequests {
   /** The quorum makes this change, and answers. */
   public record ChangeVoters(VoterChange change) implements Route {}
 
+  /** The quorum learns that this broker's disk hangs. The answer is {@code Done}. */
+  public record Resign(int brokerId) implements Route {}
+
   /** The answer is the quorum's description. */
   public record Describe() implements Route {}
 
@@ -44,6 +47,9 @@ public final class QuorumRequests {
   public static Route route(ControllerRequest request, View view) {
     if (view.leads() && request instanceof ControllerRequest.DescribeQuorum) {
       return new Describe();
+    }
+    if (request instanceof ControllerRequest.ResignController resign) {
+      return new Resign(resign.brokerId());
     }
     if (!view.active()) {
       return new ToController();

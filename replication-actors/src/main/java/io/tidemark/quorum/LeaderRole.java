@@ -24,6 +24,7 @@ import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.replication.CommitRule;
 import io.tidemark.replication.FollowerProgress;
 import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.LeaderDiskLag;
 import io.tidemark.replication.LogWriter;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -42,7 +43,9 @@ final class LeaderRole {
 
   private final int self;
   private final QuorumSettings settings;
+  private final VoteStore store;
   private final LogWriter writer;
+  private final LeaderDiskLag ownDisk;
   private final LeaderCore core;
   private final VoterChanges changes;
   private final Appends appends;
@@ -53,7 +56,9 @@ final class LeaderRole {
   LeaderRole(int self, int epoch, Voters voters, QuorumSettings settings, Start from) {
     this.self = self;
     this.settings = settings;
-    this.writer = from.writer();
+    this.store = from.store();
+    this.writer = store.writer();
+    this.ownDisk = new LeaderDiskLag(writer, settings.fetchTimeoutNanos() / 2);
     long end = writer.log().endOffset();
     this.core =
         new LeaderCore(
@@ -73,7 +78,7 @@ final class LeaderRole {
    * @param hello contains this leader's address
    */
   record Start(
-      LogWriter writer,
+      VoteStore store,
       CommitRule rule,
       long highWatermark,
       CheckQuorum contact,
@@ -154,6 +159,9 @@ final class LeaderRole {
   private boolean needsSnapshot(FetchRequest request) {
     LogState log = writer.log();
     long start = log.startOffset();
+    if (!request.isFromReplica()) {
+      return request.fetchOffset() < start && core.isStarted();
+    }
     if (start == 0 || checkEpoch(request.leaderEpoch()) != ErrorCode.NONE) {
       return false;
     }
@@ -252,6 +260,7 @@ final class LeaderRole {
   }
 
   void persisted(LogEvent event, QuorumStep step) {
+    ownDisk.persisted(event);
     if (event instanceof LeaderEpochStarted) {
       core.epochStarted();
       begin(step);
@@ -284,7 +293,29 @@ final class LeaderRole {
   }
 
   boolean hasLostMajority(long now) {
-    return now >= contact.majorityLapsesAt(voters());
+    return now >= majorityLapsesAt();
+  }
+
+  /** A follower does not fetch while it writes. */
+  private long majorityLapsesAt() {
+    long at = contact.majorityLapsesAt(voters());
+    return at == Long.MAX_VALUE ? at : at + store.slowDiskNanos();
+  }
+
+  /** Returns whether a majority without this leader has long had what its disk still writes. */
+  boolean isHeldUpByDisk(long now) {
+    if (!writer.isBusy()) {
+      return false;
+    }
+    long[] others = voters().without(self).stream().mapToLong(this::flushed).sorted().toArray();
+    int majority = voters().majority();
+    return ownDisk.lags(others.length < majority ? -1 : others[others.length - majority], now);
+  }
+
+  /** Returns whether enough other voters are there to elect a leader without this one. */
+  boolean canBeReplaced(long now) {
+    return voters().without(self).stream().filter(it -> !contact.isSilent(it.id(), now)).count()
+        >= voters().majority();
   }
 
   /**
@@ -316,6 +347,8 @@ final class LeaderRole {
   }
 
   long nextDeadline(long now) {
-    return Math.min(Math.min(beginAt, contact.majorityLapsesAt(voters())), core.nextDeadline(now));
+    return Math.min(
+        Math.min(beginAt, majorityLapsesAt()),
+        Math.min(ownDisk.nextDeadline(), core.nextDeadline(now)));
   }
 }

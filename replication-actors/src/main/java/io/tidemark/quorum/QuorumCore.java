@@ -33,6 +33,12 @@ public final class QuorumCore {
   /** Maximum number of waiting inputs; further ones are dropped, as a network would. */
   private static final int MAX_WAITING = 10_000;
 
+  /** The pause before a failed log is recovered, while the quorum may need this member. */
+  private static final long RECOVER_NANOS = 500_000_000;
+
+  /** The same while the others have a leader. */
+  private static final long RECOVER_LATER_NANOS = 2_000_000_000;
+
   private final QuorumMember me;
   private final Roles roles;
   private final Elections elections;
@@ -40,6 +46,11 @@ public final class QuorumCore {
   private final Snapshots snapshots;
   private final Deque<QuorumInput> waiting = new ArrayDeque<>();
   private final Addresses addresses;
+  private final MetadataReader reader;
+
+  /** When the log failed; −1 while it works or is being recovered. */
+  private long failedAt = -1;
+
   private boolean led;
   private int reportedLeader = Roles.NO_NODE;
   private int reportedEpoch = -1;
@@ -54,6 +65,7 @@ public final class QuorumCore {
     this.me = me;
     this.roles = roles;
     this.addresses = new Addresses(() -> roles.voters);
+    this.reader = new MetadataReader(me.self(), settings, roles);
     this.elections = new Elections(me, settings, roles);
     this.timeouts = new Timeouts(me, settings, roles);
     this.snapshots = new Snapshots(settings.snapshotIntervalBytes(), roles);
@@ -73,16 +85,40 @@ public final class QuorumCore {
     } else if (input instanceof QuorumInput.LogPersisted persisted) {
       persisted(persisted.log(), step);
     } else if (input instanceof QuorumInput.LogFailed) {
-      roles.stop(step);
-    } else {
+      roles.fail(step);
+      failedAt = nowNanos;
+    } else if (input instanceof QuorumInput.Answered it && MetadataReader.isOwn(it.requestId())) {
+      reader.answered(it.requestId(), it.response(), step);
+    } else if (isListening() || !(input instanceof QuorumInput.TimePassed)) {
       waiting.add(input);
     }
     processWaiting(step);
     if (roles.leading != null && roles.leading.isRemoved(step)) {
       roles.resign(step);
+    } else if (roles.leading != null && roles.leading.isHeldUpByDisk(nowNanos)) {
+      roles.resignForDisk("holds up records that the other voters have flushed", step);
     }
+    reader.step(reportedLeader, reportedEpoch, step);
+    if (nowNanos >= recoverAt()) {
+      failedAt = -1;
+      step.add(new QuorumEffect.RecoverLog());
+    }
+    publishLeader(step);
     publishChanges(step);
     return step.effects();
+  }
+
+  /**
+   * The node has applied the committed records below this offset. If the log hangs or fails, this
+   * member reads the next ones from the leader.
+   */
+  public void applied(long endOffset) {
+    reader.applied(endOffset);
+  }
+
+  private long recoverAt() {
+    long pause = reader.leader() == Roles.NO_NODE ? RECOVER_NANOS : RECOVER_LATER_NANOS;
+    return failedAt < 0 ? Long.MAX_VALUE : failedAt + pause;
   }
 
   private void processWaiting(QuorumStep step) {
@@ -102,7 +138,9 @@ public final class QuorumCore {
   }
 
   private boolean isListening() {
-    return !roles.voteStore.isPending() && roles.state != QuorumState.STOPPED;
+    return !roles.voteStore.isPending()
+        && roles.state != QuorumState.STOPPED
+        && roles.state != QuorumState.FAILED;
   }
 
   private void process(QuorumInput input, QuorumStep step) {
@@ -134,6 +172,12 @@ public final class QuorumCore {
       timeouts.createQuorum(step);
     } else if (input instanceof QuorumInput.Suspected suspected) {
       elections.suspected(suspected.voterId(), step);
+    } else if (input instanceof QuorumInput.DiskHangs hangs) {
+      if (hangs.brokerId() == me.self()
+          && roles.leading != null
+          && roles.leading.canBeReplaced(step.now())) {
+        roles.resignForDisk("hangs", step);
+      }
     } else if (input instanceof QuorumInput.ResignRequested) {
       timeouts.retire(step);
     } else if (input instanceof QuorumInput.TimePassed) {
@@ -269,16 +313,23 @@ public final class QuorumCore {
     }
   }
 
-  /** Adds effects for changes that matter to the log's users. */
-  private void publishChanges(QuorumStep step) {
-    if (roles.voteStore.isPending()) {
-      return;
+  /** The member's own knowledge counts, unless its disk keeps it from learning more. */
+  private void publishLeader(QuorumStep step) {
+    boolean readerKnowsMore =
+        !isListening() || leaderId() == Roles.NO_NODE || reader.epoch() > epoch();
+    if (reader.leader() != Roles.NO_NODE && readerKnowsMore) {
+      publishLeader(reader.leader(), reader.epoch(), step);
+    } else if (!roles.voteStore.isPending()) {
+      publishLeader(leaderId(), epoch(), step);
     }
-    String address = addressOf(leaderId());
+  }
+
+  private void publishLeader(int leader, int epoch, QuorumStep step) {
+    String address = addressOf(leader);
     boolean moved = !Objects.equals(reportedAddress, address);
-    if (reportedLeader != leaderId() || reportedEpoch != epoch() || moved) {
-      reportedLeader = leaderId();
-      reportedEpoch = epoch();
+    if (reportedLeader != leader || reportedEpoch != epoch || moved) {
+      reportedLeader = leader;
+      reportedEpoch = epoch;
       reportedAddress = address;
       if (reportedLeader != Roles.NO_NODE && address == null) {
         // This leader became a voter in a record that this log does not have yet. Other members
@@ -286,6 +337,13 @@ public final class QuorumCore {
         timeouts.sendHello(false, step);
       }
       step.add(new QuorumEffect.LeaderKnown(reportedLeader, reportedEpoch));
+    }
+  }
+
+  /** Adds effects for changes that matter to the log's users. */
+  private void publishChanges(QuorumStep step) {
+    if (roles.voteStore.isPending() || roles.state == QuorumState.FAILED) {
+      return;
     }
     LogState log = log();
     if (log.snapshot().endOffset() > reportedHighWatermark) {
@@ -306,10 +364,11 @@ public final class QuorumCore {
 
   /** When {@link QuorumInput.TimePassed} is due, on the clock of {@code now}. */
   public long nextDeadline(long now) {
-    if (!isListening()) {
+    if (roles.state == QuorumState.STOPPED) {
       return Long.MAX_VALUE;
     }
-    return timeouts.nextDeadline(now);
+    long withoutDisk = Math.min(reader.nextDeadline(), recoverAt());
+    return isListening() ? Math.min(withoutDisk, timeouts.nextDeadline(now)) : withoutDisk;
   }
 
   /** The known leader; −1 for none. */

@@ -9,6 +9,7 @@ import io.tidemark.protocol.QuorumMessage.HelloResponse;
 import io.tidemark.protocol.QuorumMessage.VoteRequest;
 import io.tidemark.protocol.QuorumMessage.VoteResponse;
 import io.tidemark.replication.ReplicaEffect;
+import java.nio.ByteBuffer;
 
 /**
  * An action that the quorum's core requests; actions must be executed in order. The actor makes no
@@ -37,6 +38,20 @@ public sealed interface QuorumEffect {
    * after it. Its content is committed.
    */
   record SnapshotLoaded(LogSnapshot snapshot) implements QuorumEffect {}
+
+  /**
+   * Committed records from the leader, which this member's log does not have. Users of the log
+   * apply those that are new to them.
+   *
+   * @param endOffset the offset after the last batch
+   */
+  record RecordsRead(ByteBuffer batches, long endOffset) implements QuorumEffect {}
+
+  /** The same for the leader's snapshot. */
+  record SnapshotRead(LogSnapshot snapshot) implements QuorumEffect {}
+
+  /** Recover the failed log. The result is {@code LogRecovered}, or {@code LogFailed} again. */
+  record RecoverLog() implements QuorumEffect {}
 
   /** The leader appended its own record at this offset, after all records that it was given. */
   record VotersAppended(long offset) implements QuorumEffect {}

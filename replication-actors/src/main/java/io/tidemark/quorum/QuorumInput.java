@@ -14,13 +14,13 @@ import java.nio.ByteBuffer;
 /** An input of a quorum member. */
 public sealed interface QuorumInput {
 
-  /** The log is recovered. Sent once; earlier inputs wait for it. */
+  /** The log is recovered, at the start or after a failure. Earlier inputs wait for it. */
   record LogRecovered(LogState log) implements QuorumInput {}
 
   /** The event that was to be persisted is flushed to disk. */
   record LogPersisted(LogState log) implements QuorumInput {}
 
-  /** The log has failed. It is unknown whether it contains the event in flight. */
+  /** The log or its recovery has failed. It is unknown whether it contains the event in flight. */
   record LogFailed() implements QuorumInput {}
 
   /** A request; its answer has the same token. */
@@ -74,6 +74,11 @@ public sealed interface QuorumInput {
    * asked first.
    */
   record Suspected(int voterId) implements QuorumInput {}
+
+  /**
+   * That broker's disk hangs. If it is this member and leads, it lets the others elect a leader.
+   */
+  record DiskHangs(int brokerId) implements QuorumInput {}
 
   /**
    * This member is about to stop. It hands over the leadership and does not stand for election

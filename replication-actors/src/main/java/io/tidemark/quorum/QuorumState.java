@@ -20,19 +20,22 @@ enum QuorumState {
   FOLLOWER,
   /** Was the leader of this epoch, and cannot lead it again. */
   RESIGNED,
-  /** Stopped permanently, because its log or its promises cannot be trusted. */
+  /** Its log has failed; it takes no part until the log is recovered. */
+  FAILED,
+  /** Stopped permanently, because its promises cannot be trusted. */
   STOPPED;
 
   private static final Map<QuorumState, Set<QuorumState>> LEGAL =
       Map.of(
-          RECOVERING, EnumSet.of(FORMING, UNATTACHED, FOLLOWER, RESIGNED, STOPPED),
-          FORMING, EnumSet.of(UNATTACHED, STOPPED),
-          UNATTACHED, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, STOPPED),
-          PROSPECTIVE, EnumSet.of(UNATTACHED, PROSPECTIVE, CANDIDATE, FOLLOWER, STOPPED),
-          CANDIDATE, EnumSet.of(UNATTACHED, PROSPECTIVE, LEADER, FOLLOWER, STOPPED),
-          LEADER, EnumSet.of(UNATTACHED, FOLLOWER, RESIGNED, STOPPED),
-          FOLLOWER, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, STOPPED),
-          RESIGNED, EnumSet.of(UNATTACHED, FOLLOWER, STOPPED),
+          RECOVERING, EnumSet.of(FORMING, UNATTACHED, FOLLOWER, RESIGNED, FAILED, STOPPED),
+          FORMING, EnumSet.of(UNATTACHED, FAILED, STOPPED),
+          UNATTACHED, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, FAILED, STOPPED),
+          PROSPECTIVE, EnumSet.of(UNATTACHED, PROSPECTIVE, CANDIDATE, FOLLOWER, FAILED, STOPPED),
+          CANDIDATE, EnumSet.of(UNATTACHED, PROSPECTIVE, LEADER, FOLLOWER, FAILED, STOPPED),
+          LEADER, EnumSet.of(UNATTACHED, FOLLOWER, RESIGNED, FAILED, STOPPED),
+          FOLLOWER, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, FAILED, STOPPED),
+          RESIGNED, EnumSet.of(UNATTACHED, FOLLOWER, FAILED, STOPPED),
+          FAILED, EnumSet.of(RECOVERING, FAILED),
           STOPPED, EnumSet.noneOf(QuorumState.class));
 
   /**

@@ -112,8 +112,11 @@ class Roles {
   }
 
   void recovered(LogState log, QuorumStep step) {
+    if (state == QuorumState.FAILED) {
+      become(QuorumState.RECOVERING, step);
+    }
     voteStore.recovered(log);
-    highWatermark = log.highWatermark();
+    highWatermark = Math.max(log.highWatermark(), Math.min(highWatermark, log.endOffset()));
     if (log.voters().isEmpty()) {
       become(FORMING, step);
       bootstrap = new QuorumBootstrap(me);
@@ -194,7 +197,9 @@ class Roles {
   long electionDeadline(QuorumStep step) {
     long timeout = settings.electionTimeoutNanos();
     boolean alone = !mayBeElected() || (isVoter() && voters.list().size() == 1);
-    return alone ? step.now() : step.now() + timeout + step.random(timeout);
+    return alone
+        ? step.now()
+        : step.now() + timeout + voteStore.slowDiskNanos() + step.random(timeout);
   }
 
   void unattached(QuorumVote vote, long standAt, QuorumStep step, Consumer<QuorumStep> then) {
@@ -263,11 +268,7 @@ class Roles {
         then -> {
           LeaderRole.Start from =
               new LeaderRole.Start(
-                  voteStore.writer(),
-                  commitRule(),
-                  highWatermark,
-                  contact(then.now()),
-                  hello(false));
+                  voteStore, commitRule(), highWatermark, contact(then.now()), hello(false));
           leading = new LeaderRole(me.self(), epoch(), voters, settings, from);
           leading.start(then);
         });
@@ -307,6 +308,15 @@ class Roles {
         });
   }
 
+  /** Resigns because of this member's disk, and says so. */
+  void resignForDisk(String problem, QuorumStep step) {
+    warn(
+        "broker %d resigns as the controller, and another voter takes over: its disk %s"
+            .formatted(me.self(), problem),
+        step);
+    resign(step);
+  }
+
   void resign(QuorumStep step) {
     leading.sendEnd(step);
     become(RESIGNED, step);
@@ -316,6 +326,15 @@ class Roles {
   /** Leaves the election to the other members, because this one is about to stop. */
   void withdrawFromElection(QuorumStep step) {
     unattached(voteStore.vote(), electionDeadline(step), step, then -> {});
+  }
+
+  /** A leader names its successors first, so that they need not wait for a timeout. */
+  void fail(QuorumStep step) {
+    if (leading != null) {
+      leading.sendEnd(step);
+    }
+    become(QuorumState.FAILED, step);
+    voteStore.abandon();
   }
 
   void stop(QuorumStep step) {

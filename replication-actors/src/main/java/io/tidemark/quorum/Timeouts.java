@@ -49,7 +49,7 @@ final class Timeouts {
     switch (roles.state) {
       case LEADER -> leaderTime(step);
       case FOLLOWER -> followerTime(step);
-      case RECOVERING, STOPPED -> {}
+      case RECOVERING, FAILED, STOPPED -> {}
       default -> {
         if (step.now() >= roles.deadline) {
           due(step);

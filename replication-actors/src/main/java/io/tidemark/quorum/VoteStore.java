@@ -15,6 +15,11 @@ import java.util.function.Consumer;
  * previous role is in progress.
  */
 final class VoteStore {
+  /** An election needs so many writes in a row: a vote, the leader's promise, and its epoch. */
+  private static final int ELECTION_WRITES = 3;
+
+  private static final long SLOWEST_WRITE_NANOS = 5_000_000_000L;
+
   private LogWriter writer;
   private QuorumVote vote = QuorumVote.NONE;
   private Consumer<QuorumStep> continuation;
@@ -26,6 +31,14 @@ final class VoteStore {
 
   LogWriter writer() {
     return writer;
+  }
+
+  /**
+   * The time to add to a timeout that waits for other members' disks. If this disk is slow, theirs
+   * may be, too. With fixed timeouts, no election would then end.
+   */
+  long slowDiskNanos() {
+    return ELECTION_WRITES * Math.min(SLOWEST_WRITE_NANOS, writer.usualWriteNanos());
   }
 
   QuorumVote vote() {

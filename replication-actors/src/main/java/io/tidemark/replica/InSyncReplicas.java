@@ -8,6 +8,7 @@ import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replication.CommitRule;
 import io.tidemark.replication.FollowerProgress;
 import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect.ProposeIsr;
 import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaSettings;
@@ -31,6 +32,7 @@ class InSyncReplicas implements CommitRule {
   private final int leaderEpoch;
   private final ReplicaSettings settings;
 
+  private final SlowFollowers slow;
   private PartitionView view;
   private Set<Integer> committed;
 
@@ -50,6 +52,16 @@ class InSyncReplicas implements CommitRule {
   private long retryAt;
 
   InSyncReplicas(int self, PartitionView view, ReplicaSettings settings, long firstRequestId) {
+    this(self, view, settings, firstRequestId, new SlowFollowers(settings));
+  }
+
+  InSyncReplicas(
+      int self,
+      PartitionView view,
+      ReplicaSettings settings,
+      long firstRequestId,
+      SlowFollowers slow) {
+    this.slow = slow;
 
     this.self = self;
 
@@ -116,7 +128,7 @@ class InSyncReplicas implements CommitRule {
           return NONE;
         }
         lowest = Math.min(lowest, progress.endOffset());
-      } else if (progress != null && waitsFor(replica, progress, endOffset, now)) {
+      } else if (progress != null && isAboutToJoin(replica, progress, endOffset, now)) {
         lowest = Math.min(lowest, progress.endOffset());
       }
     }
@@ -163,9 +175,31 @@ class InSyncReplicas implements CommitRule {
 
   /**
    * The high watermark also waits for followers that are about to join, so that they can reach it.
-   * It does not wait for one that has stopped fetching.
    */
-  boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
+  private boolean isAboutToJoin(int replica, FollowerProgress progress, long endOffset, long now) {
+    return keepsFetching(replica, progress, endOffset, now) && !isKeptOut(replica);
+  }
+
+  /** A follower on probation may join at once if the members that keep up are too few. */
+  boolean isKeptOut(int replica) {
+    return slow.isLate(replica) || (slow.isOnProbation(replica) && punctualMembers() >= enough());
+  }
+
+  private int punctualMembers() {
+    int count = 0;
+    for (int member : committed) {
+      count += slow.isLate(member) ? 0 : 1;
+    }
+    return count;
+  }
+
+  /** A slow follower leaves only so many members behind: a majority, and at least min ISR. */
+  int enough() {
+    return Math.max(view.effectiveMinInsync(), view.state().replicationFactor() / 2 + 1);
+  }
+
+  /** Returns whether the follower is eligible, has caught up, and has not stopped fetching. */
+  boolean keepsFetching(int replica, FollowerProgress progress, long endOffset, long now) {
     return progress.hasFetched()
         && isEligible(replica, progress)
         && progress.isCaughtUp(endOffset, now, lagNanos())
@@ -188,7 +222,7 @@ class InSyncReplicas implements CommitRule {
           progress != null
               && !isInMaximalIsr(replica)
               && progress.endOffset() < endOffset
-              && waitsFor(replica, progress, endOffset, now);
+              && isAboutToJoin(replica, progress, endOffset, now);
       if (holdsUp) {
         next = Math.min(next, progress.lastFetchNanos() + silenceNanos() + 1);
       }
@@ -217,6 +251,7 @@ class InSyncReplicas implements CommitRule {
             && step.now() >= retryAt
             && progress != null
             && !committed.contains(replica)
+            && !isKeptOut(replica)
             && progress.hasFetched()
             && progress.endOffset() >= leader.highWatermark()
             && progress.endOffset() >= joinsFrom(leader)
@@ -259,6 +294,84 @@ class InSyncReplicas implements CommitRule {
                   .formatted(lagging, settings.lagTimeMaxMs())));
       propose(kept, leader, step);
     }
+  }
+
+  /**
+   * Removes followers that hold up what {@link #enough} replicas already have.
+   *
+   * @return whether the high watermark may wait for other followers now, or others may join
+   */
+  boolean maybeDropSlow(LeaderCore leader, LogWriter writer, Step step) {
+    List<Integer> replicas = view.state().replicas();
+    if (replicas.size() <= enough()) {
+      slow.clear();
+      return false;
+    }
+    long endOffset = writer.log().endOffset();
+    long majorityEnd = majorityEnd(leader.followers(), endOffset);
+    slow.majorityReached(majorityEnd, writer.withInFlight().endOffset(), step.now());
+    boolean changed = false;
+    for (int replica : replicas) {
+      FollowerProgress progress = leader.followers().get(replica);
+      if (progress != null) {
+        boolean holdsUp =
+            majorityEnd > leader.highWatermark()
+                && (isInMaximalIsr(replica)
+                    || isAboutToJoin(replica, progress, endOffset, step.now()));
+        changed |= slow.compare(replica, progress, holdsUp, majorityEnd, step.now());
+      }
+    }
+    int punctual = punctualMembers();
+    if (punctual < committed.size()
+        && punctual >= enough()
+        && proposed == null
+        && step.now() >= retryAt) {
+      dropLate(leader, step);
+    }
+    return changed;
+  }
+
+  private void dropLate(LeaderCore leader, Step step) {
+    Set<Integer> kept = new LinkedHashSet<>(committed);
+    kept.removeIf(slow::isLate);
+    step.add(
+        new Report(
+            true,
+            "removing brokers %s from the in-sync replicas: they hold up records that brokers %s have had for over %d ms (slow-follower-time-max); they return when they keep up"
+                .formatted(
+                    committed.stream().filter(slow::isLate).toList(),
+                    kept,
+                    settings.slowFollowerTimeMaxMs())));
+    propose(kept, leader, step);
+  }
+
+  /** The highest offset that this leader and enough followers have; −1 for none. */
+  private long majorityEnd(Map<Integer, FollowerProgress> followers, long endOffset) {
+    long highest = -1;
+    for (int replica : view.state().replicas()) {
+      long candidate = Math.min(endOffset, usableEnd(replica, followers));
+      int holders = 1;
+      for (int other : view.state().replicas()) {
+        holders += usableEnd(other, followers) >= candidate ? 1 : 0;
+      }
+      highest = holders >= enough() ? Math.max(highest, candidate) : highest;
+    }
+    return highest;
+  }
+
+  /** The end offset of a follower that is in the ISR or could join it; otherwise −1. */
+  private long usableEnd(int replica, Map<Integer, FollowerProgress> followers) {
+    FollowerProgress progress = followers.get(replica);
+    return progress != null && isEligible(replica, progress) ? progress.endOffset() : -1;
+  }
+
+  /** The offset that all in-sync followers have reached; −1 without any. */
+  long followersEnd(Map<Integer, FollowerProgress> followers) {
+    long lowest = Long.MAX_VALUE;
+    for (int member : committed) {
+      lowest = member == self ? lowest : Math.min(lowest, usableEnd(member, followers));
+    }
+    return lowest == Long.MAX_VALUE ? -1 : lowest;
   }
 
   /**
@@ -359,7 +472,7 @@ class InSyncReplicas implements CommitRule {
   }
 
   long nextDeadline() {
-    return proposed == null ? Long.MAX_VALUE : retryAt;
+    return Math.min(slow.nextDeadline(), proposed == null ? Long.MAX_VALUE : retryAt);
   }
 
   private long lagNanos() {

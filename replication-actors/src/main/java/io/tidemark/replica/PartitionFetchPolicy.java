@@ -70,7 +70,7 @@ final class PartitionFetchPolicy implements FetchPolicy {
 
   @Override
   public boolean waitsFor(int replica, FollowerProgress progress, long endOffset, long now) {
-    return isr.waitsFor(replica, progress, endOffset, now);
+    return isr.keepsFetching(replica, progress, endOffset, now);
   }
 
   @Override

@@ -23,6 +23,7 @@ import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.WriteMarkerRequest;
 import io.tidemark.replication.FollowerProgress;
 import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.LeaderDiskLag;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
@@ -44,7 +45,13 @@ final class PartitionLeaderCore implements Role.Active {
   private final LeadershipCheck leadership;
   private final PendingProduces pendingProduces;
   private final PartitionTransactions transactions;
+  private final LeaderDiskLag ownDisk;
   private long nextLagCheck;
+
+  /** When to report that this disk is slow; never while it keeps up, or after the report. */
+  private long reportDiskAt = Long.MAX_VALUE;
+
+  private boolean diskReported;
 
   PartitionLeaderCore(
       int self, InSyncReplicas isr, ReplicaSettings settings, LogWriter writer, LeaderStart from) {
@@ -65,6 +72,8 @@ final class PartitionLeaderCore implements Role.Active {
     this.pendingProduces = new PendingProduces(leader, isr, settings, writer);
     this.transactions = new PartitionTransactions(pendingProduces, settings, isr.nextRequestId());
     this.logStart = new LogStart(leader, isr, writer);
+    this.ownDisk =
+        new LeaderDiskLag(writer, settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS);
     this.leadership = new LeadershipCheck(leader, isr, settings, isr.nextRequestId());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
@@ -114,6 +123,7 @@ final class PartitionLeaderCore implements Role.Active {
       if (requireStarted(ask, step)) {
         transactions.writeMarker(ask, marker, step);
         leader.answerDelayed(step);
+        compareDisks(step);
       }
     } else if (request instanceof WriteMarkerRequest || request instanceof ForwardedRequest) {
       step.add(new ReplicaEffect.Forward(ask.token(), request));
@@ -129,6 +139,7 @@ final class PartitionLeaderCore implements Role.Active {
     if (write != null) {
       transactions.produce(write, step);
       leader.answerDelayed(step);
+      compareDisks(step);
     }
   }
 
@@ -149,6 +160,7 @@ final class PartitionLeaderCore implements Role.Active {
     if (!request.isFromReplica() && isCurrent(request) && leader.endsBefore(request)) {
       leadership.confirm(ask, later -> leader.fetch(ask.token(), request, later), step);
     } else if (leader.fetch(ask.token(), request, step)) {
+      compareDisks(step);
       isr.maybeExpand(request.replicaId(), leader, step);
       logStart.confirm(step);
       pendingProduces.advanced(step);
@@ -178,6 +190,7 @@ final class PartitionLeaderCore implements Role.Active {
     } else if (response instanceof TransactionResponse verification) {
       transactions.answered(requestId, verification, step);
       leader.answerDelayed(step);
+      compareDisks(step);
     } else if (!(response instanceof FetchResponse)) {
       // A FetchResponse is a late answer to this replica's time as a follower.
       throw new IllegalArgumentException("unexpected answer " + response);
@@ -194,6 +207,8 @@ final class PartitionLeaderCore implements Role.Active {
     if (event instanceof LeaderEpochStarted started && started.epoch() == leader.epoch()) {
       leader.epochStarted();
     }
+    ownDisk.persisted(event);
+    diskReported = false;
     pendingProduces.persisted(event);
     logStart.persisted(step);
     parked.persisted(step);
@@ -229,7 +244,27 @@ final class PartitionLeaderCore implements Role.Active {
   private void advance(Step step) {
     isr.maybeRecover(leader, step);
     leader.advance(step);
+    compareDisks(step);
     pendingProduces.advanced(step);
+  }
+
+  /** Acts when one replica, a follower or this leader, holds up what the others already have. */
+  private void compareDisks(Step step) {
+    if (isr.maybeDropSlow(leader, writer, step)) {
+      leader.advance(step);
+      expand(step);
+      pendingProduces.advanced(step);
+    }
+    reportDiskAt = Long.MAX_VALUE;
+    if (ownDisk.lags(isr.followersEnd(leader.followers()), step.now()) && !diskReported) {
+      long due = ownDisk.slowSince() + settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+      if (step.now() >= due) {
+        diskReported = true;
+        step.add(new ReplicaEffect.DiskIsSlow());
+      } else {
+        reportDiskAt = due;
+      }
+    }
   }
 
   /** Applies metadata with the same leader epoch, and keeps what is known about the followers. */
@@ -296,7 +331,9 @@ final class PartitionLeaderCore implements Role.Active {
     long lag =
         Math.min(parked.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, parked.nextDeadline());
     return Math.min(
-        Math.min(Math.min(lag, silence), Math.min(isr.nextDeadline(), transactions.nextDeadline())),
+        Math.min(
+            Math.min(Math.min(lag, silence), Math.min(ownDisk.nextDeadline(), reportDiskAt)),
+            Math.min(isr.nextDeadline(), transactions.nextDeadline())),
         Math.min(
             Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),
             Math.min(logStart.nextDeadline(), leader.nextDeadline(now))));

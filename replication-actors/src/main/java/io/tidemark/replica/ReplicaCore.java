@@ -378,6 +378,14 @@ public class ReplicaCore {
     return leaderId() == self && view.topic().hasRetention();
   }
 
+  /**
+   * Returns whether a follower may append its leader's records. Commits of groups and transactions
+   * continue on a nearly full disk, but leave the reserve to deletions.
+   */
+  public boolean mayCopy(ReplicaInput.Disk disk) {
+    return !disk.nearlyFull() || (view != null && view.topic().internal() && disk.freeBytes() > 0);
+  }
+
   public boolean isLeader() {
     return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
   }

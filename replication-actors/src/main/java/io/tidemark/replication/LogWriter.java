@@ -23,6 +23,10 @@ public final class LogWriter {
   /** The log's state including the append in flight; null until a leader needs it. */
   private LogState ahead;
 
+  private long startedAt;
+  private long lastWriteNanos;
+  private long earlierWriteNanos;
+
   public LogWriter(LogState recovered) {
     this.log = recovered;
   }
@@ -63,6 +67,21 @@ public final class LogWriter {
     return inFlight != null;
   }
 
+  /** When the write in flight began; only while {@link #isBusy}. */
+  public long startedAt() {
+    return startedAt;
+  }
+
+  /** How long the last finished write took. */
+  long lastWriteNanos() {
+    return lastWriteNanos;
+  }
+
+  /** How long this disk takes for a write. A single slow write does not count. */
+  public long usualWriteNanos() {
+    return Math.min(lastWriteNanos, earlierWriteNanos);
+  }
+
   /** Returns whether an event of the cleaner is queued or in flight. */
   public boolean hasCleanerEvent() {
     return inFlight instanceof LogEvent.OfCleaner
@@ -82,6 +101,8 @@ public final class LogWriter {
       throw new IllegalStateException("no event was being written");
     }
     log = state;
+    earlierWriteNanos = lastWriteNanos;
+    lastWriteNanos = Math.max(0, step.now() - startedAt);
     inFlight = null;
     ahead = null;
     next(step);
@@ -106,6 +127,7 @@ public final class LogWriter {
   private void next(Step step) {
     if (inFlight == null && !queue.isEmpty()) {
       inFlight = queue.poll();
+      startedAt = step.now();
       step.add(new ReplicaEffect.Persist(inFlight));
     }
   }

@@ -137,6 +137,9 @@ public sealed interface ReplicaEffect {
 
   record ProposeIsr(long requestId, AlterPartition request) implements ReplicaEffect {}
 
+  /** Tells the broker that this leader's disk has long been much slower than its followers'. */
+  record DiskIsSlow() implements ReplicaEffect {}
+
   /** Send {@code ReplicaInput.CheckRetention} now, without waiting for the next interval. */
   record CheckRetention() implements ReplicaEffect {}
 

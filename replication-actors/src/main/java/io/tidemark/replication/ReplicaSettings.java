@@ -12,6 +12,10 @@ package io.tidemark.replication;
  * @param retryBackoffMs pause after a failed request, in ms
  * @param pendingMaxBytes maximum size of the writes that wait for a leader's disk, in bytes
  * @param retentionCheckMs how often a leader checks for records that can be deleted, in ms
+ * @param slowFollowerTimeMaxMs a follower that holds up for longer what a majority already has
+ *     leaves the ISR, in ms
+ * @param flushTimeMaxMs a broker whose disk holds up writes for longer hands over its leaderships,
+ *     in ms
  */
 public record ReplicaSettings(
     int fetchMaxBytes,
@@ -21,7 +25,9 @@ public record ReplicaSettings(
     long requestTimeoutMs,
     long retryBackoffMs,
     int pendingMaxBytes,
-    long retentionCheckMs) {
+    long retentionCheckMs,
+    long slowFollowerTimeMaxMs,
+    long flushTimeMaxMs) {
 
   /** While no data arrives, the wait of each fetch is doubled up to this limit. */
   public static final int IDLE_WAIT_MAX_MS = 10_000;
@@ -38,7 +44,30 @@ public record ReplicaSettings(
   public static final long NANOS_PER_MS = 1_000_000;
 
   public static final ReplicaSettings DEFAULT =
-      new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000);
+      new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000, 200, 5_000);
+
+  /** Settings under which only the lag time limits how long a slow disk is waited for. */
+  public ReplicaSettings(
+      int fetchMaxBytes,
+      int fetchMaxWaitMs,
+      int fetchMinBytes,
+      long lagTimeMaxMs,
+      long requestTimeoutMs,
+      long retryBackoffMs,
+      int pendingMaxBytes,
+      long retentionCheckMs) {
+    this(
+        fetchMaxBytes,
+        fetchMaxWaitMs,
+        fetchMinBytes,
+        lagTimeMaxMs,
+        requestTimeoutMs,
+        retryBackoffMs,
+        pendingMaxBytes,
+        retentionCheckMs,
+        Integer.MAX_VALUE,
+        Integer.MAX_VALUE);
+  }
 
   /**
    * How long an idle fetch may wait. It is much shorter than the lag time, so that the follower

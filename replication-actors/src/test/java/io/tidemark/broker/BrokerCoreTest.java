@@ -37,7 +37,7 @@ class BrokerCoreTest {
           SELF, new UUID(1, 1), new UUID(2, 2), null, "host:1", 0, "", 1 << 20, true, List.of());
   private final BrokerCore core =
       new BrokerCore(
-          new BrokerCore.Setup(registration, List.of(), List.of(), 1, () -> new UUID(5, 5)));
+          new BrokerCore.Setup(registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)));
   private final List<BrokerEffect> effects = new ArrayList<>();
   private MetadataImage image = MetadataImage.EMPTY;
   private long now;
@@ -89,6 +89,30 @@ class BrokerCoreTest {
     for (; now < ms * MS; now += BrokerCore.TICK_NANOS) {
       give(new BrokerInput.TimePassed());
     }
+  }
+
+  @Test
+  void a_failed_log_is_retried_as_soon_as_a_full_disk_has_more_space() {
+    give(new BrokerInput.DiskChecked(0, true, 0));
+    give(new BrokerInput.ReplicaFailed(BAD, -1, "No space left on device", false));
+    passTo(100);
+    assertEquals(List.of(), views());
+
+    give(new BrokerInput.DiskChecked(0, true, 2 << 20));
+    give(new BrokerInput.TimePassed());
+
+    assertEquals(List.of(BAD), views());
+  }
+
+  @Test
+  void a_broker_says_that_its_disk_hangs_unless_its_process_was_paused() {
+    give(new BrokerInput.DiskChecked(6_000 * MS, false, 1 << 30));
+    assertEquals(
+        List.of(), effects.stream().filter(BrokerEffect.Report.class::isInstance).toList());
+
+    give(new BrokerInput.DiskChecked(6_050 * MS, false, 1 << 30));
+
+    assertTrue(effects.toString().contains("hangs: a write or flush has not ended for 5000 ms"));
   }
 
   private List<PartitionId> views() {

@@ -209,7 +209,7 @@ final class CountedCluster {
       this.core =
           new BrokerCore(
               new BrokerCore.Setup(
-                  registration, logs.keySet(), List.of(), 3, CountedCluster.this::uuid));
+                  registration, logs.keySet(), List.of(), 3, 5_000, CountedCluster.this::uuid));
       give(new BrokerInput.ControllerMoved(1, true));
       tick();
     }

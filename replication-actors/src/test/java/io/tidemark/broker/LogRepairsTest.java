@@ -319,12 +319,17 @@ class LogRepairsTest {
     repairs.found(ID);
 
     state(OTHER, List.of(SELF, OTHER), List.of(), List.of());
-    assertEquals(Optional.empty(), new ReplicaLogs(SELF).unreported(image, epoch, repairs));
+    assertEquals(
+        Optional.empty(),
+        new ReplicaLogs(SELF).unreported(image, epoch, repairs, new DiskHealth(SELF, 1)));
 
     state(SELF, List.of(SELF, OTHER), List.of(), List.of());
     assertEquals(
         List.of(ID),
-        new ReplicaLogs(SELF).unreported(image, epoch, repairs).orElseThrow().offline());
+        new ReplicaLogs(SELF)
+            .unreported(image, epoch, repairs, new DiskHealth(SELF, 1))
+            .orElseThrow()
+            .offline());
     attempt(0, new MendProgress.Failed("No space left on device"));
     assertFalse(repairs.stepsAside(ID));
   }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
+import io.tidemark.protocol.ControllerRequest.StepAside;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,38 @@ class OfflineReplicasTest {
     assertEquals(before.leaderEpoch() + 1, after.leaderEpoch());
     assertEquals(others, controller.state(good));
     assertFalse(controller.image.brokers().get(before.leader()).fenced());
+  }
+
+  private void stepAside(int broker, boolean keepsMinInsync) {
+    assertEquals(
+        ErrorCode.NONE,
+        controller.error(new StepAside(broker, controller.epoch(broker), keepsMinInsync)));
+  }
+
+  @Test
+  void leaders_whose_disks_hang_step_aside_down_to_the_last_in_sync_replica() {
+    PartitionId partition = controller.create("orders", 3, Map.of("min-insync-replicas", "2"));
+
+    for (int i = 0; i < 3; i++) {
+      stepAside(controller.state(partition).leader(), false);
+    }
+
+    PartitionState after = controller.state(partition);
+    assertEquals(List.of(after.leader()), after.isr());
+    assertEquals(2, after.offline().size());
+  }
+
+  @Test
+  void leaders_whose_disks_are_slow_or_full_step_aside_only_down_to_min_isr() {
+    PartitionId partition = controller.create("orders", 3, Map.of("min-insync-replicas", "2"));
+    int first = controller.state(partition).leader();
+
+    for (int i = 0; i < 3; i++) {
+      stepAside(controller.state(partition).leader(), true);
+    }
+
+    assertEquals(List.of(first), controller.state(partition).offline());
+    assertEquals(2, controller.state(partition).isr().size());
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidemark.quorum;
 
 import static io.tidemark.quorum.QuorumState.CANDIDATE;
+import static io.tidemark.quorum.QuorumState.FAILED;
 import static io.tidemark.quorum.QuorumState.FOLLOWER;
 import static io.tidemark.quorum.QuorumState.FORMING;
 import static io.tidemark.quorum.QuorumState.LEADER;
@@ -21,14 +22,15 @@ import org.junit.jupiter.api.Test;
 class QuorumStateTest {
   private static final Map<QuorumState, Set<QuorumState>> WAYS =
       Map.of(
-          RECOVERING, EnumSet.of(FORMING, UNATTACHED, FOLLOWER, RESIGNED, STOPPED),
-          FORMING, EnumSet.of(UNATTACHED, STOPPED),
-          UNATTACHED, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, STOPPED),
-          PROSPECTIVE, EnumSet.of(UNATTACHED, PROSPECTIVE, CANDIDATE, FOLLOWER, STOPPED),
-          CANDIDATE, EnumSet.of(UNATTACHED, PROSPECTIVE, LEADER, FOLLOWER, STOPPED),
-          LEADER, EnumSet.of(UNATTACHED, FOLLOWER, RESIGNED, STOPPED),
-          FOLLOWER, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, STOPPED),
-          RESIGNED, EnumSet.of(UNATTACHED, FOLLOWER, STOPPED),
+          RECOVERING, EnumSet.of(FORMING, UNATTACHED, FOLLOWER, RESIGNED, FAILED, STOPPED),
+          FORMING, EnumSet.of(UNATTACHED, FAILED, STOPPED),
+          UNATTACHED, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, FAILED, STOPPED),
+          PROSPECTIVE, EnumSet.of(UNATTACHED, PROSPECTIVE, CANDIDATE, FOLLOWER, FAILED, STOPPED),
+          CANDIDATE, EnumSet.of(UNATTACHED, PROSPECTIVE, LEADER, FOLLOWER, FAILED, STOPPED),
+          LEADER, EnumSet.of(UNATTACHED, FOLLOWER, RESIGNED, FAILED, STOPPED),
+          FOLLOWER, EnumSet.of(UNATTACHED, PROSPECTIVE, FOLLOWER, FAILED, STOPPED),
+          RESIGNED, EnumSet.of(UNATTACHED, FOLLOWER, FAILED, STOPPED),
+          FAILED, EnumSet.of(RECOVERING, FAILED),
           STOPPED, EnumSet.noneOf(QuorumState.class));
 
   @Test

@@ -47,6 +47,28 @@ public final class SimQuorum {
     return new QuorumCore(me, settings, roles);
   }
 
+  /** Leads on, however long its disk takes. */
+  public static QuorumCore leadingWithAnyDisk(QuorumMember me, QuorumSettings settings) {
+    Roles roles =
+        new Roles(me, settings) {
+          @Override
+          void resignForDisk(String problem, QuorumStep step) {}
+        };
+    return new QuorumCore(me, settings, roles);
+  }
+
+  /** Gives an election no more time when disks are slow. */
+  public static QuorumCore electingInFixedTime(QuorumMember me, QuorumSettings settings) {
+    Roles roles =
+        new Roles(me, settings) {
+          @Override
+          long electionDeadline(QuorumStep step) {
+            return super.electionDeadline(step) - voteStore.slowDiskNanos();
+          }
+        };
+    return new QuorumCore(me, settings, roles);
+  }
+
   /** Goes to any epoch that it learns of. */
   public static QuorumCore believingAnyEpoch(QuorumMember me, QuorumSettings settings) {
     Roles roles =

@@ -61,6 +61,7 @@ final class BrokerShell {
   private final Deque<Runnable> viewsInFlight = new ArrayDeque<>();
   private long viewDeliveredAt;
   private long lastReceivedAt;
+  private long metadataOffset;
 
   BrokerShell(Node node, boolean clean, List<PartitionId> lost) {
     this.node = node;
@@ -94,6 +95,7 @@ final class BrokerShell {
                 node.stored(),
                 node.quarantined(),
                 sim.shape.voters(),
+                sim.shape.replication().flushTimeMaxMs(),
                 sim.random::uuid));
     this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorRuntimeShell(this) : null;
     this.sessions = sim.profile.hasLeases() ? new SessionShell(this) : null;
@@ -108,6 +110,7 @@ final class BrokerShell {
 
   private void tick() {
     repairs.scrub();
+    give(node.checkDisk());
     give(new BrokerInput.TimePassed());
     node.after(TICK, Kind.TIMER, "broker tick", this::tick);
   }
@@ -151,6 +154,13 @@ final class BrokerShell {
   }
 
   void imageChanged(MetadataImage newer) {
+    if (newer.nextOffset() < metadataOffset) {
+      throw new Violation(
+          "30",
+          "the metadata of %s went back from offset %d to %d"
+              .formatted(node, metadataOffset, newer.nextOffset()));
+    }
+    metadataOffset = newer.nextOffset();
     if (sessions != null) {
       sessions.imageChanged(newer);
     }
@@ -263,7 +273,8 @@ final class BrokerShell {
       if (sim.trace.isLive()) {
         sim.trace.note(report.message());
       }
-    } else if (!(effect instanceof BrokerEffect.Refused)) {
+    } else if (!(effect instanceof BrokerEffect.Refused
+        || effect instanceof BrokerEffect.TrimQuarantined)) {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
@@ -273,7 +284,7 @@ final class BrokerShell {
     Runnable delivery =
         () -> {
           QuorumShell asked = sim.node(to).quorum();
-          if (asked != null && !asked.isStopped()) {
+          if (asked != null) {
             asked.asked(
                 request,
                 answer ->

@@ -39,7 +39,9 @@ final class Clients {
     this.receipts = new ResponseChecker(sim);
     for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
       topics.put(topic.name(), random.uuid());
-      if (sim.profile.hasCoordinators() || sim.profile.hasMachines()) {
+      if (sim.profile.hasCoordinators()
+          || sim.profile.hasMachines()
+          || sim.profile == Profile.DISKS) {
         continue;
       }
       int writers = 1 + random.below(2);

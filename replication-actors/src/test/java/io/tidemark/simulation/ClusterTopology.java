@@ -81,6 +81,11 @@ record ClusterTopology(
     if (profile == Profile.LINKS) {
       return withoutTopics(random.oneOf(List.of(1, 3, 3, 3, 4, 5, 5, 5, 5)), random);
     }
+
+    if (profile == Profile.DISKS) {
+      return withDefaults(
+          3 + random.below(4) / 3, random.oneOf(List.of(1, 4)), 2 + random.below(5) / 4);
+    }
     int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
     nodes = profile.isScripted() ? 3 : nodes;
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
@@ -102,7 +107,17 @@ record ClusterTopology(
         topics,
         profile.odd && random.happens(0.2) ? 2_000 : 0,
         random.happens(0.5) ? 1 : 8,
-        new ReplicaSettings(fetchBytes, 80, 1, lagMs, 150, 20, pendingBytes, RETENTION_CHECK_MS),
+        new ReplicaSettings(
+            fetchBytes,
+            80,
+            1,
+            lagMs,
+            150,
+            20,
+            pendingBytes,
+            RETENTION_CHECK_MS,
+            lagMs % 2 == 0 ? 60 : lagMs * 2,
+            400),
         new QuorumSettings(
             120,
             250,
@@ -134,6 +149,22 @@ record ClusterTopology(
         usual.replication(),
         new QuorumSettings(120, 250, 120, 80, 20, 80, 1 << 16, 4_000),
         usual.controller());
+  }
+
+  /** A topic of three replicas, and one whose partitions have a single replica on each node. */
+  static ClusterTopology withDefaults(int nodes, int partitions, int minInsync) {
+    return new ClusterTopology(
+        nodes,
+        3,
+        true,
+        List.of(
+            new TopicSpec("topic0", partitions, 3, minInsync, false, "unlimited"),
+            new TopicSpec("single", nodes, 1, 1, false, "unlimited")),
+        0,
+        8,
+        ReplicaSettings.DEFAULT,
+        QuorumSettings.DEFAULT,
+        ControllerSettings.DEFAULT);
   }
 
   private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom random) {

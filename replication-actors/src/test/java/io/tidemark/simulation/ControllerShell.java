@@ -117,6 +117,9 @@ final class ControllerShell {
       control(new ControllerInput.Requested(token, sim.rules.controllerRequest(quorum, request)));
     } else if (route instanceof QuorumRequests.ChangeVoters voters) {
       quorum.give(new QuorumInput.VoterChangeRequested(token, voters.change()));
+    } else if (route instanceof QuorumRequests.Resign resign) {
+      quorum.answer(token, new ControllerResponse.Done(ErrorCode.NONE));
+      quorum.give(new QuorumInput.DiskHangs(resign.brokerId()));
     } else if (route instanceof QuorumRequests.Refuse refusal) {
       quorum.answer(token, refusal.response());
     } else {

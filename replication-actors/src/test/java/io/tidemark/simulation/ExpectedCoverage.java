@@ -28,7 +28,7 @@ final class ExpectedCoverage {
     "fetch-OFFSET_OUT_OF_RANGE fetch-UNKNOWN_LEADER_EPOCH fetch-UNKNOWN_TOPIC_ID",
     "fetch-ahead-of-disk fetch-of-leader-end-only",
     "isr-expanded isr-shrunk replica-removed replica-restarted recovery-failed",
-    "damaged-log-replaced batch-mended",
+    "damaged-log-replaced batch-mended metadata-read-without-disk snapshot-read-without-disk",
     "list-offsets-FENCED_LEADER_EPOCH list-offsets-NONE list-offsets-NOT_LEADER_OR_FOLLOWER",
     "list-offsets-OFFSET_NOT_AVAILABLE list-offsets-UNKNOWN_LEADER_EPOCH",
     "list-offsets-UNKNOWN_TOPIC_ID",

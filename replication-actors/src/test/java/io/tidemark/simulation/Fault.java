@@ -22,6 +22,7 @@ record Fault(int index, long step, Kind kind, long salt) {
     DAMAGE_LOG,
     FULL_DISK,
     SLOW_DISK,
+    HANGING_DISK,
     LEAVE,
     CUT_ONE_WAY,
     CUT_BOTH_WAYS,

@@ -113,6 +113,7 @@ final class FaultInjector {
       }
       case FULL_DISK -> node.fullUntil = sim.now + duration();
       case SLOW_DISK -> node.slowDiskUntil = sim.now + 2 * duration();
+      case HANGING_DISK -> node.hangsUntil = sim.now + 300 * MS + duration();
       case SLOW_NODE -> node.slowUntil = sim.now + 2 * duration();
       case PAUSE -> node.pausedUntil = sim.now + duration();
       case LEAVE -> {

@@ -60,6 +60,8 @@ final class FaultPlan {
           Kind.REMOVE_LOG,
           Kind.DAMAGE_LOG,
           Kind.FULL_DISK,
+          Kind.HANGING_DISK,
+          Kind.HANGING_DISK,
           Kind.CLOCK_JUMP,
           Kind.CLOCK_DRIFT,
           Kind.MISDIRECT,

@@ -309,6 +309,7 @@ final class Faults {
       node.slowUntil = 0;
       node.slowDiskUntil = 0;
       node.fullUntil = 0;
+      node.hangsUntil = 0;
       node.cleanerHangsUntil = 0;
       node.setClock(0, 1);
       node.hasJoined = true;

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.replica.SimSlowFollowers.Mistake;
 import java.util.function.Supplier;
 
 /** A mistake that can be built in, to see that it is found. */
@@ -104,6 +105,19 @@ enum Mutant {
   OLD_CHECKPOINT_BELIEVED(MachineMutants.ReadWithinCleanedLog::new, Profile.SCRIPTED_JOURNAL),
   HALF_SNAPSHOT_LOADED(JournalMutants.HalfSnapshotLoaded::new, Profile.JOURNAL),
   CLEANER_PASSES_OUTBOX(JournalMutants.CleanerPassesOutbox::new, Profile.SCRIPTED_JOURNAL),
+  SLOW_FOLLOWER_KEPT(() -> SickDiskMutants.leader(Mistake.KEPT), Profile.DISKS),
+  SLOW_FOLLOWER_BELOW_MIN_ISR(() -> SickDiskMutants.leader(Mistake.BELOW_MIN_ISR), Profile.DISKS),
+  SLOW_FOLLOWER_NO_PROBATION(() -> SickDiskMutants.leader(Mistake.NO_PROBATION), Profile.DISKS),
+  SLOW_FOLLOWER_FIXED_LIMIT(() -> SickDiskMutants.leader(Mistake.FIXED_LIMIT), Profile.DISKS),
+  LEADER_COUNTS_OWN_PAUSE(() -> SickDiskMutants.leader(Mistake.OWN_PAUSE_COUNTS), Profile.DISKS),
+  HANG_UNNOTICED(SickDiskMutants::hangUnnoticed, Profile.DISKS),
+  SLOW_LEADER_STAYS(SickDiskMutants.SlowLeaderStays::new, Profile.DISKS),
+  LAST_REPLICA_STEPS_ASIDE(SickDiskMutants.LastReplicaStepsAside::new, Profile.DISKS),
+  SICK_CONTROLLER_STAYS(SickDiskMutants.SickControllerStays::new, Profile.DISKS),
+  FIXED_ELECTION_TIMEOUT(SickDiskMutants.FixedElectionTimeout::new, Profile.DISKS),
+  METADATA_NEEDS_DISK(SickDiskMutants.MetadataNeedsDisk::new, Profile.DISKS),
+  METADATA_GOES_BACK(SickDiskMutants.MetadataGoesBack::new, Profile.DISKS),
+  NEW_SPACE_UNNOTICED(SickDiskMutants::newSpaceUnnoticed, Profile.DISKS),
   LEASE_FROM_ANSWER(LeaseMutants.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMutants.Unconfirmed::new, Profile.LEASES),
   LEASE_REPORT_ACCEPTED(LeaseMutants.ReportAccepted::new, Profile.LEASES);

@@ -3,11 +3,13 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.Simulation.US;
 
+import io.tidemark.broker.BrokerInput;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,6 +36,16 @@ final class Node {
   long slowUntil;
   long slowDiskUntil;
   long fullUntil;
+
+  /** Whether the quorum's log still has allocated space when the disk is full. */
+  boolean metadataHasRoom;
+
+  long hangsUntil;
+
+  /** A write waits for the flush in progress, and then for its own. */
+  long flushNanos;
+
+  private final Map<SimulatedLog, Long> writingSince = new IdentityHashMap<>();
   long cleanerHangsUntil;
   private boolean unclean;
   private boolean lost;
@@ -226,12 +238,14 @@ final class Node {
       after(diskDelay(), Kind.DISK, event, log::flushNext);
       return;
     }
+    writingSince.put(log, sim.now);
     after(
         diskDelay(),
         Kind.DISK,
         event,
         () -> {
-          if (fullUntil > sim.now) {
+          writingSince.remove(log);
+          if (fullUntil > sim.now && !(log == metadata && metadataHasRoom)) {
             sim.coverage.count("write-failed");
             failed.run();
           } else {
@@ -247,8 +261,16 @@ final class Node {
         () -> log.isWriting(begun));
   }
 
+  BrokerInput.DiskChecked checkDisk() {
+    writingSince.keySet().removeIf(log -> !log.isWriting());
+    long oldest = writingSince.values().stream().reduce(sim.now, Math::min);
+    boolean full = fullUntil > sim.now;
+    return new BrokerInput.DiskChecked(sim.now - oldest, full, full ? 0 : 1L << 30);
+  }
+
   private long diskDelay() {
     long delay = 100 * US + sim.random.below(1_000 * US);
+    delay += Math.max(0, hangsUntil - sim.now) + flushNanos + sim.random.below(flushNanos);
     return slowDiskUntil > sim.now ? delay + sim.random.below(120 * MS) : delay;
   }
 

@@ -38,7 +38,6 @@ final class QuorumShell {
   private final Alarm alarm;
   private final PendingRequests pendingRequests = new PendingRequests();
   private MetadataImage image = MetadataImage.EMPTY;
-  private boolean stopped;
 
   /** What the invariants saw of it last. */
   int seenEpoch;
@@ -67,7 +66,11 @@ final class QuorumShell {
         1 + sim.random.below(3 * MS),
         Kind.LOCAL,
         "recovered",
-        () -> give(new QuorumInput.LogRecovered(found)));
+        () -> {
+          // A promise whose write failed was never made.
+          seenEpoch = 0;
+          give(new QuorumInput.LogRecovered(found));
+        });
   }
 
   QuorumCore core() {
@@ -82,16 +85,12 @@ final class QuorumShell {
     return controller.isActive();
   }
 
-  boolean isStopped() {
-    return stopped;
-  }
-
   boolean isAlive() {
     return node.quorum() == this;
   }
 
   void give(QuorumInput input) {
-    if (stopped || !isAlive()) {
+    if (!isAlive()) {
       return;
     }
     long now = node.clock();
@@ -144,6 +143,13 @@ final class QuorumShell {
       takeSnapshot();
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
       applyMetadata(loaded.snapshot().endOffset());
+    } else if (effect instanceof QuorumEffect.RecordsRead read) {
+      applyUpTo(read.endOffset());
+    } else if (effect instanceof QuorumEffect.SnapshotRead read) {
+      applyUpTo(read.snapshot().endOffset());
+    } else if (effect instanceof QuorumEffect.RecoverLog) {
+      node.recover(node.metadata());
+      sim.rules.recoverLog(this);
     } else if (effect instanceof QuorumEffect.LeaderKnown known) {
       node.broker().controllerMoved(known.leaderId());
     } else if (!(effect instanceof QuorumEffect.Fatal)) {
@@ -157,7 +163,7 @@ final class QuorumShell {
           node.metadata(),
           persist.event(),
           state -> give(new QuorumInput.LogPersisted(sim.rules.metadata(state))),
-          this::fail);
+          () -> give(new QuorumInput.LogFailed()));
     } else if (effect instanceof ReplicaEffect.Send send) {
       ask(
           send.to(),
@@ -175,22 +181,6 @@ final class QuorumShell {
     } else if (!(effect instanceof ReplicaEffect.Report)) {
       throw new IllegalArgumentException("no quorum has the effect " + effect);
     }
-  }
-
-  /** It starts again, on what the disk really holds. */
-  private void fail() {
-    give(new QuorumInput.LogFailed());
-    stopped = true;
-    node.broker().controllerMoved(-1);
-    controller.deactivate();
-    node.after(
-        500 * MS,
-        Kind.LOCAL,
-        "the member restarts",
-        () -> {
-          node.recover(node.metadata());
-          node.restartQuorum();
-        });
   }
 
   private void ask(
@@ -303,9 +293,16 @@ final class QuorumShell {
   }
 
   private void applyMetadata(long highWatermark) {
-    image = sim.invariants.imageAt(this, highWatermark);
-    node.broker().imageChanged(image);
+    applyUpTo(highWatermark);
     controller.committed(highWatermark);
+  }
+
+  private void applyUpTo(long offset) {
+    if (offset > image.nextOffset()) {
+      image = sim.invariants.imageAt(this, offset);
+      sim.rules.applied(core, image.nextOffset());
+      node.broker().imageChanged(image);
+    }
   }
 
   /** A request to the controller, whether it is one or not. */

@@ -76,6 +76,18 @@ final class QuorumWatch {
       throw violation(member, "stopped: " + fatal.message());
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
       isCommitted(member, loaded.snapshot());
+    } else if (effect instanceof QuorumEffect.RecordsRead read) {
+      sim.coverage.count("metadata-read-without-disk");
+      if (read.endOffset() > oracle.end()) {
+        throw violation(
+            member, "reads up to %d, committed is %d".formatted(read.endOffset(), oracle.end()));
+      }
+    } else if (effect instanceof QuorumEffect.SnapshotRead read) {
+      sim.coverage.count("snapshot-read-without-disk");
+      if (!sim.metadata.isSnapshotOf(
+          imageAt(member, read.snapshot().endOffset()), read.snapshot())) {
+        throw violation(member, "reads other metadata than was committed: " + read.snapshot());
+      }
     } else if (effect instanceof QuorumEffect.VotersAppended) {
       changedByOne(member, member.core().voters());
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {

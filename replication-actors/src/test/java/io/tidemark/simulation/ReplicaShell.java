@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.broker.BrokerInput;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
@@ -191,6 +192,8 @@ final class ReplicaShell {
           forward.request(), it -> answer(forward.token(), (ReplicaResponse) it));
     } else if (effect instanceof ReplicaEffect.Verify verify) {
       broker.coordinators.ask(verify.request(), it -> verified(verify, (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
+      broker.give(new BrokerInput.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       node.after(
           1, Kind.LOCAL, "retention", () -> give(new ReplicaInput.CheckRetention(sim.now / MS)));

@@ -128,7 +128,7 @@ final class RogueClient {
         node.id,
         request,
         () -> {
-          if (node.quorum() != null && !node.quorum().isStopped()) {
+          if (node.quorum() != null) {
             node.quorum().asked(request, answer -> {});
           }
         });

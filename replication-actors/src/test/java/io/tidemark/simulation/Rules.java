@@ -94,6 +94,14 @@ class Rules {
     return cleaner.step(source, wallClockMs);
   }
 
+  void recoverLog(QuorumShell member) {
+    member.start();
+  }
+
+  void applied(QuorumCore member, long endOffset) {
+    member.applied(endOffset);
+  }
+
   /** What a quorum member finds after a restart. */
   LogState recovered(LogState metadataLog) {
     return metadataLog;

@@ -161,6 +161,9 @@ final class Simulation {
     if (profile == Profile.LINKS) {
       links.strikeAny(new SeededRandom(seed));
     }
+    if (profile == Profile.DISKS) {
+      SickDisk.strikeAny(this, new SeededRandom(SeededRandom.mix(seed)));
+    }
     while (trace.steps() < profile.steps || now < faults.partitions().cleaning.busyUntil) {
       faults.due(trace.steps());
       step();

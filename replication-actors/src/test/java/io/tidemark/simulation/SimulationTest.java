@@ -63,6 +63,7 @@ class SimulationTest {
             Profile.CRASHY,
             Profile.LEASES,
             Profile.LINKS,
+            Profile.DISKS,
             Profile.TRANSACTIONS,
             Profile.MACHINES,
             Profile.JOURNAL,

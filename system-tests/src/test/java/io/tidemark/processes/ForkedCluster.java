@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.bench.faults.NodeFaults;
 import io.tidemark.cli.Main;
 import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.cli.local.Directories;
@@ -23,6 +24,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -35,6 +37,7 @@ import java.util.function.ToIntFunction;
 public final class ForkedCluster implements Brokers {
   private final Path dir;
   private final NodeProcesses nodes;
+  private final Map<Integer, NodeFaults> faults = new HashMap<>();
   private boolean kafkaPorts;
   private ProcessCluster running;
 
@@ -59,12 +62,25 @@ public final class ForkedCluster implements Brokers {
     if (kafkaPorts) {
       options.add("-Dtidemark.kafka.port=" + port(id));
     }
+    if (faults.containsKey(id)) {
+      options.addAll(faults.get(id).jvmOptions());
+    }
     return options;
   }
 
   public ForkedCluster withKafkaPorts() {
     kafkaPorts = true;
     return this;
+  }
+
+  /** Allows {@link #faults}. */
+  public ForkedCluster withFaults() {
+    IDS.forEach(id -> faults.put(id, new NodeFaults(dir.resolve("faults-" + id))));
+    return this;
+  }
+
+  public NodeFaults faults(int id) {
+    return faults.get(id);
   }
 
   public ForkedCluster withManagementPorts() {

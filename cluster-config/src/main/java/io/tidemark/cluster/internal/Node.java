@@ -19,6 +19,7 @@ import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.channel.Proxies;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.common.StorageException;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.RuntimeSettings;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,6 +79,7 @@ public final class Node implements Extension {
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
+  private final AtomicBoolean startAccepted = new AtomicBoolean();
 
   /** Only the broker's actor uses it. Null before the first metadata. */
   private RuntimeSettings applied;
@@ -351,6 +354,7 @@ public final class Node implements Extension {
             storage,
             settings.brokerId(),
             system.dispatchers().lookup(DispatcherSelector.blocking())),
+        settings.replication().flushTimeMaxMs(),
         this::imageChanged,
         this::controllerMoved,
         settings.voters().size(),
@@ -367,8 +371,12 @@ public final class Node implements Extension {
       clientPorts.limitBy(applied);
     }
     view.imageChanged(newer);
-    if (!registered.isDone() && view.isRegistered(newer)) {
-      acceptStart(newer.clusterId());
+    if (view.isRegistered(newer) && !startAccepted.getAndSet(true)) {
+      // Not in the broker's actor, whose heartbeats must not wait for the disk or for a port.
+      system
+          .dispatchers()
+          .lookup(DispatcherSelector.blocking())
+          .execute(() -> acceptStart(newer.clusterId()));
     }
     liveness.watch(view.peersIn(newer));
     // Null while the constructor runs.
@@ -400,7 +408,7 @@ public final class Node implements Extension {
     try {
       storage.directory().acceptStart();
       storage.directory().recordCluster(clusterId);
-    } catch (IOException e) {
+    } catch (IOException | StorageException e) {
       LOG.warn("Cannot write the start of this run to {}", storage.directory().path(), e);
     }
   }

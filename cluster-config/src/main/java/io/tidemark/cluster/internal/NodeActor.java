@@ -115,7 +115,9 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
     return this;
   }
 
-  /** Its log failed, and may work again: a full disk is emptied, a damaged one exchanged. */
+  /**
+   * Its log is damaged, and may be readable later. The member itself retries after other failures.
+   */
   private Behavior<Command> onControllerTerminated(Terminated terminated) {
     boolean ranLong = System.nanoTime() - startedAt > LAST_RESTART.toNanos();
     Duration doubled = restart.multipliedBy(2);

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import io.tidemark.broker.BrokerInput;
 import io.tidemark.broker.actor.LogDisk;
 import io.tidemark.journal.Storage;
 import io.tidemark.journal.files.DiskStep;
@@ -134,8 +135,9 @@ final class ReplicaFiles implements LogDisk {
   }
 
   @Override
-  public boolean isFull() {
-    return storage.diskFull() != null;
+  public BrokerInput.DiskChecked check() {
+    return new BrokerInput.DiskChecked(
+        storage.busyNanos(), storage.diskFull() != null, storage.freeBytes());
   }
 
   @Override

@@ -221,7 +221,9 @@ public record TidemarkSettings(
         ReplicaSettings.DEFAULT.requestTimeoutMs(),
         ReplicaSettings.DEFAULT.retryBackoffMs(),
         (int) read.bytes(path + "pending-max", 2 << 20, 1 << 30),
-        read.millis(path + "retention-check-interval", Duration.ofMillis(100), Duration.ofDays(1)));
+        read.millis(path + "retention-check-interval", Duration.ofMillis(100), Duration.ofDays(1)),
+        read.millis(path + "slow-follower-time-max", Duration.ofMillis(50), Duration.ofHours(1)),
+        read.millis(path + "flush-time-max", Duration.ofSeconds(1), Duration.ofHours(1)));
   }
 
   /** Settings that are allowed but probably a mistake, each with advice. */

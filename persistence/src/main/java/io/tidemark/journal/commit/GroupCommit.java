@@ -78,6 +78,7 @@ public final class GroupCommit {
   private final WriteAhead ahead;
   private final Consumer<SegmentLog> unforced;
   private final StorageMetrics metrics;
+  private final DiskProgress progress = new DiskProgress();
   private long carefulUntilNanos = System.nanoTime();
 
   /**
@@ -199,6 +200,7 @@ public final class GroupCommit {
   private void append(Task task, Map<SegmentLog, Written> group, Map<Task, Throwable> refused) {
     try {
       for (AtomicEntries entries : task.entries()) {
+        progress.stepBegins();
         SegmentLog log = logs.log(entries.persistenceId());
         if (ahead != null && entries.boundary() == AtomicEntries.Boundary.ALL_FILES) {
           ahead.erase();
@@ -241,10 +243,12 @@ public final class GroupCommit {
   private boolean writeAhead(Map<SegmentLog, Written> group, List<SegmentLog> together) {
     List<UnflushedWrite> all = new ArrayList<>();
     together.forEach(log -> all.addAll(group.get(log).placed));
+    progress.stepBegins();
     return ahead.write(all);
   }
 
-  private static void attempt(Written written, DiskStep step) {
+  private void attempt(Written written, DiskStep step) {
+    progress.stepBegins();
     try {
       step.run();
     } catch (IOException | RuntimeException | Error e) {
@@ -274,6 +278,10 @@ public final class GroupCommit {
     if (entries.bytes() != null) {
       buffers.giveBack(entries.bytes());
     }
+  }
+
+  public DiskProgress progress() {
+    return progress;
   }
 
   /** See {@link WriteAhead#retire}. */

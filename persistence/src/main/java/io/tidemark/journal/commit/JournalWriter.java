@@ -87,11 +87,13 @@ public final class JournalWriter {
       }
       busy = true;
     }
+    commit.progress().stepBegins();
     try {
       commit.now(entries);
       committed.run();
       return true;
     } finally {
+      commit.progress().idle();
       synchronized (this) {
         busy = false;
         if (!queue.isEmpty() || closed) {
@@ -179,10 +181,12 @@ public final class JournalWriter {
         commit(round.small);
       }
       if (round.last != null && round.last.action() != null) {
+        commit.progress().stepBegins();
         act(round.last);
       } else if (round.last != null) {
         commit(List.of(round.last));
       }
+      commit.progress().idle();
     }
   }
 

@@ -50,7 +50,9 @@ public final class StorageDirectory implements AutoCloseable {
   /** Lines of the journal's list of folders. */
   private final List<String> missing;
 
-  private DirectoryIdentity identity;
+  /** Read without the lock, which is held while the disk writes. */
+  private volatile DirectoryIdentity identity;
+
   private LastUse use;
   private boolean open = true;
 
@@ -175,7 +177,7 @@ public final class StorageDirectory implements AutoCloseable {
   }
 
   /** The directory's ID, and its broker and cluster if they are known. */
-  public synchronized DirectoryIdentity identity() {
+  public DirectoryIdentity identity() {
     return identity;
   }
 

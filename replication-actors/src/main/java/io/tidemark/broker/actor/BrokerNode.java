@@ -27,6 +27,7 @@ import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.replica.actor.BackgroundLog;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.RemoteReplicas;
@@ -104,6 +105,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
    * @param registration describes this broker
    * @param running the replicas that run on this node
    * @param stored replicas with data on this node's disk
+   * @param flushTimeMaxMs the disk hangs when a write or flush has lasted this long
    * @param imageObserver receives each new metadata image first; must not block
    * @param controllerObserver receives the address of each new controller, or null for none; must
    *     not block
@@ -119,6 +121,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       LocalReplicas running,
       List<PartitionId> stored,
       LogDisk disk,
+      long flushTimeMaxMs,
       Consumer<MetadataImage> imageObserver,
       Consumer<String> controllerObserver,
       int voters,
@@ -128,6 +131,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       Consumer<String> refused) {}
 
   private final Replicas replicas;
+  private final BackgroundLog logger = new BackgroundLog(getContext());
   private final int self;
   private final Consumer<MetadataImage> imageObserver;
   private final Consumer<String> controllerObserver;
@@ -168,6 +172,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                 setup.stored(),
                 disk.quarantined(),
                 setup.voters(),
+                setup.flushTimeMaxMs(),
                 UUID::randomUUID));
     ActorRef<BrokerMessage> broker = context.getSelf();
     disk.onDamage((partition, reason) -> broker.tell(new DamageFound(partition, reason)));
@@ -214,6 +219,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                         it.partition(), it.ledEpoch(), it.reason(), it.damaged())))
         .onMessage(
             DamageFound.class, it -> run(new BrokerInput.DamageFound(it.partition(), it.reason())))
+        .onMessage(ReplicaNotice.DiskIsSlow.class, it -> run(new BrokerInput.DiskIsSlow()))
         .onMessage(DiskWork.Ended.class, it -> diskWork.ended(it).map(this::run).orElse(this))
         .onMessage(BrokerMessage.FetchRange.class, this::onFetchRange)
         .onMessage(BrokerMessage.RangeFetched.class, this::onRangeFetched)
@@ -301,7 +307,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private Behavior<BrokerMessage> onControllerResponse(WrappedControllerResponse wrapped) {
     clock
         .compare(wrapped.answer().clockMs(), System.currentTimeMillis())
-        .ifPresent(report -> getContext().getLog().warn(report));
+        .ifPresent(report -> logger.warn(report));
     return run(
         new BrokerInput.ControllerAnswered(
             wrapped.answer().requestId(), wrapped.answer().response()));
@@ -356,10 +362,9 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
-    if (disk.isFull()) {
-      run(new BrokerInput.DiskFull());
-    }
+
     running.takeLoaded().ifPresent(it -> run(new BrokerInput.StandbysLoaded(it)));
+    run(disk.check());
     return run(new BrokerInput.TimePassed());
   }
 
@@ -381,9 +386,9 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private void report(BrokerEffect.Report report) {
     board.reported(report, System.currentTimeMillis());
     if (report.error()) {
-      getContext().getLog().error(report.message());
+      logger.error(report.message());
     } else {
-      getContext().getLog().info(report.message());
+      logger.info(report.message());
     }
   }
 }

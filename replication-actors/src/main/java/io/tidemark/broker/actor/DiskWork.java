@@ -7,6 +7,7 @@ import io.tidemark.broker.BrokerInput;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.actor.BackgroundLog;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.wire.BrokerActors;
@@ -152,10 +153,11 @@ final class DiskWork {
   Optional<BrokerInput> ended(Ended ended) {
     inProgress.remove(ended.effect());
     if (ended.failure() != null) {
-      LOG.warn(
-          "Cannot move or delete a log ({}); the broker tries again, at the latest after its next start",
-          ended.effect(),
-          ended.failure());
+      new BackgroundLog(context)
+          .warn(
+              "Cannot move or delete a log ({}); the broker tries again, at the latest after its next start",
+              ended.effect(),
+              ended.failure());
       return Optional.empty();
     }
     return Optional.ofNullable(ended.result());

@@ -1,5 +1,6 @@
 package io.tidemark.broker.actor;
 
+import io.tidemark.broker.BrokerInput;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
 import io.tidemark.log.SuppliedBatches;
@@ -38,8 +39,8 @@ public interface LogDisk {
   /** Sets the listener for damage that the disk's scrub finds in logs in use. It must not block. */
   void onDamage(BiConsumer<PartitionId, String> listener);
 
-  /** Returns whether the disk is full and rejects records. */
-  boolean isFull();
+  /** The state of the disk. Does not block, even while the disk hangs. */
+  BrokerInput.DiskChecked check();
 
   /** The replicas that have a quarantined log. */
   List<PartitionId> quarantined();

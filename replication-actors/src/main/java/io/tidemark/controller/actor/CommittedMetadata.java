@@ -10,9 +10,15 @@ import io.tidemark.quorum.QuorumCore;
 import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/** Applies the committed records of a quorum member's log to its image, with one read at a time. */
+/**
+ * Applies committed records to the node's image, with one read of the member's log at a time.
+ *
+ * <p>Invariant: the image never goes back. It may be ahead of the log, which may have been
+ * recovered again, or may hang while records come from the leader.
+ */
 final class CommittedMetadata {
   /** The result of a read from disk; pass its batches to {@link #wasRead}. */
   record ReadCompleted(ByteBuffer batches, Throwable failure) implements ReplicaMessage.Local {}
@@ -23,18 +29,23 @@ final class CommittedMetadata {
   private final QuorumCore quorum;
   private final LogAccess log;
   private final Consumer<MetadataChange> observer;
-  private MetadataImage image = MetadataImage.EMPTY;
+  private final AtomicReference<MetadataImage> applied;
+  private MetadataImage image;
   private boolean reading;
 
   CommittedMetadata(
       ActorContext<ReplicaMessage> context,
       QuorumCore quorum,
       LogAccess log,
+      AtomicReference<MetadataImage> applied,
       Consumer<MetadataChange> observer) {
     this.context = context;
     this.quorum = quorum;
     this.log = log;
     this.observer = observer;
+    this.applied = applied;
+    this.image = applied.get();
+    quorum.applied(image.nextOffset());
   }
 
   MetadataImage image() {
@@ -62,17 +73,26 @@ final class CommittedMetadata {
 
   void wasRead(ByteBuffer batches) {
     reading = false;
-    MetadataChange change = MetadataFeed.change(image, batches, quorum.highWatermark());
+    apply(batches, quorum.highWatermark());
+  }
+
+  /** Skips the records that the image already has. */
+  void apply(ByteBuffer batches, long limit) {
+    MetadataChange change = MetadataFeed.change(image, batches, limit);
     apply(change);
     context.getSystem().classicSystem().getEventStream().publish(change);
   }
 
   void load(LogSnapshot snapshot) {
-    apply(MetadataChange.to(MetadataSnapshot.load(snapshot.content(), snapshot.endOffset())));
+    if (snapshot.endOffset() > image.nextOffset()) {
+      apply(MetadataChange.to(MetadataSnapshot.load(snapshot.content(), snapshot.endOffset())));
+    }
   }
 
   private void apply(MetadataChange change) {
     image = change.after();
+    applied.set(image);
+    quorum.applied(image.nextOffset());
     observer.accept(change);
   }
 }

@@ -17,6 +17,7 @@ import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.QuorumRequests;
+import io.tidemark.log.LogDamage;
 import io.tidemark.log.LogSnapshot;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.Voter;
@@ -39,6 +40,7 @@ import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
 import io.tidemark.replica.PendingRequests;
+import io.tidemark.replica.actor.BackgroundLog;
 import io.tidemark.replica.actor.DeadlineTimer;
 import io.tidemark.replica.actor.FetchResponder;
 import io.tidemark.replica.actor.LogAccess;
@@ -54,6 +56,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -63,7 +66,8 @@ import java.util.function.Supplier;
  * QuorumCore}, and also {@link ControllerCore} while it leads. It sends committed metadata to this
  * node's broker.
  *
- * <p>It stops when its log fails. After a restart, it recovers the state that is on disk.
+ * <p>It stops when its log is damaged. After a restart, it recovers the state that is on disk, and
+ * keeps the metadata that it had applied.
  */
 public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   /** Tells this node's broker the metadata that this node has applied. */
@@ -121,6 +125,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private static final Duration HEALING_TICK = Duration.ofMillis(250);
 
   private final Setup setup;
+  private final BackgroundLog logger = new BackgroundLog(getContext());
   private final TimerScheduler<ReplicaMessage> timers;
   private final QuorumCore quorum;
   private final ControllerCore controller;
@@ -135,7 +140,10 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final ClusterCheck cluster;
 
   private ControllerReplica(
-      ActorContext<ReplicaMessage> context, TimerScheduler<ReplicaMessage> timers, Setup setup) {
+      ActorContext<ReplicaMessage> context,
+      TimerScheduler<ReplicaMessage> timers,
+      Setup setup,
+      AtomicReference<MetadataImage> applied) {
     super(context);
     context.setLoggerName(ControllerReplica.class);
     this.setup = setup;
@@ -152,7 +160,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             setup.place(),
             PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
-    this.metadata = new CommittedMetadata(context, quorum, log, this::imageChanged);
+    this.metadata = new CommittedMetadata(context, quorum, log, applied, this::imageChanged);
     this.gate =
         new DirectoryGate(
             setup.member(), setup.directory(), quorum::log, metadata::image, transport);
@@ -162,8 +170,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   public static Behavior<ReplicaMessage> create(Setup setup) {
+    // Shared by all starts of this behavior.
+    AtomicReference<MetadataImage> applied = new AtomicReference<>(MetadataImage.EMPTY);
     return Behaviors.setup(
-        context -> Behaviors.withTimers(timers -> new ControllerReplica(context, timers, setup)));
+        context ->
+            Behaviors.withTimers(timers -> new ControllerReplica(context, timers, setup, applied)));
   }
 
   @Override
@@ -275,6 +286,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       control(new ControllerInput.Requested(token, ask.request()));
     } else if (route instanceof QuorumRequests.ChangeVoters voters) {
       run(new QuorumInput.VoterChangeRequested(token, voters.change()));
+    } else if (route instanceof QuorumRequests.Resign resign) {
+      pendingRequests.answer(token, new ControllerResponse.Done(ErrorCode.NONE));
+      run(new QuorumInput.DiskHangs(resign.brokerId()));
     } else if (route instanceof QuorumRequests.Describe) {
       pendingRequests.answer(
           token, new QuorumDescribed(ErrorCode.NONE, quorum.describe(deadline.now())));
@@ -318,15 +332,14 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onLogTerminated(Terminated terminated) {
-    getContext()
-        .getLog()
-        .error(
-            "metadata log of broker {} failed in epoch {}; its quorum member restarts: {}",
-            setup.member().self(),
-            quorum.epoch(),
-            LogAccess.reasonOf(LogAccess.failureOf(terminated)));
+    Throwable cause = LogAccess.failureOf(terminated);
+    logger.error(
+        "metadata log of broker {} failed in epoch {}; its quorum member restarts: {}",
+        setup.member().self(),
+        quorum.epoch(),
+        LogAccess.reasonOf(cause));
     run(new QuorumInput.LogFailed());
-    return Behaviors.stopped();
+    return LogDamage.isIn(cause) ? Behaviors.stopped() : this;
   }
 
   private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
@@ -340,13 +353,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     Behavior<ReplicaMessage> next = this;
     for (QuorumEffect effect : quorum.on(input, now, ThreadLocalRandom.current().nextLong())) {
       if (effect instanceof QuorumEffect.Fatal fatal) {
-        getContext()
-            .getLog()
-            .error(
-                "broker {} leaves the controller quorum in epoch {}: {}",
-                setup.member().self(),
-                quorum.epoch(),
-                fatal.message());
+        logger.error(
+            "broker {} leaves the controller quorum in epoch {}: {}",
+            setup.member().self(),
+            quorum.epoch(),
+            fatal.message());
         next = Behaviors.stopped();
       } else {
         perform(effect);
@@ -363,11 +374,15 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       readMetadata();
     } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
       LogSnapshot snapshot = loaded.snapshot();
-      getContext()
-          .getLog()
-          .info("broker {} starts its metadata from a {}", setup.member().self(), snapshot);
+      logger.info("broker {} starts its metadata from a {}", setup.member().self(), snapshot);
       metadata.load(snapshot);
       readMetadata();
+    } else if (effect instanceof QuorumEffect.RecordsRead read) {
+      metadata.apply(read.batches(), read.endOffset());
+    } else if (effect instanceof QuorumEffect.SnapshotRead read) {
+      metadata.load(read.snapshot());
+    } else if (effect instanceof QuorumEffect.RecoverLog) {
+      log.recover();
     } else if (effect instanceof QuorumEffect.TakeSnapshot) {
       run(
           new QuorumInput.SnapshotMade(
@@ -415,9 +430,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private void report(ReplicaEffect.Report report) {
     String line = "Controller quorum on broker {} in epoch {}: {}";
     if (report.warning()) {
-      getContext().getLog().warn(line, setup.member().self(), quorum.epoch(), report.message());
+      logger.warn(line, setup.member().self(), quorum.epoch(), report.message());
     } else {
-      getContext().getLog().info(line, setup.member().self(), quorum.epoch(), report.message());
+      logger.info(line, setup.member().self(), quorum.epoch(), report.message());
     }
   }
 
@@ -431,13 +446,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onMetadataRead(CommittedMetadata.ReadCompleted read) {
 
     if (read.failure() != null) {
-      getContext()
-          .getLog()
-          .error(
-              "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
-              setup.member().self(),
-              metadata.image().nextOffset(),
-              read.failure());
+      logger.error(
+          "cannot read the metadata log of broker {} at offset {}; its quorum member restarts",
+          setup.member().self(),
+          metadata.image().nextOffset(),
+          read.failure());
       return Behaviors.stopped();
     }
     metadata.wasRead(read.batches());
@@ -453,9 +466,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     int self = setup.member().self();
     timers.startTimerWithFixedDelay(new ControllerTick(), CONTROLLER_TICK);
     timers.startTimerWithFixedDelay(new HealingTick(), HEALING_TICK);
-    getContext()
-        .getLog()
-        .info("broker {} is the active controller in epoch {}", self, activated.epoch());
+    logger.info("broker {} is the active controller in epoch {}", self, activated.epoch());
     control(activated);
     notifyBroker(self);
   }
@@ -498,9 +509,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
         long token = pendingRequests.remember(answer -> {});
         run(new QuorumInput.VoterChangeRequested(token, voters.change()));
       } else if (effect instanceof ControllerEffect.Inform news) {
-        getContext().getLog().info(news.message());
+        logger.info(news.message());
       } else if (effect instanceof ControllerEffect.Warn warning) {
-        getContext().getLog().warn(warning.message());
+        logger.warn(warning.message());
       } else {
         throw new IllegalArgumentException("unknown effect " + effect);
       }

@@ -58,7 +58,7 @@ public final class LogAccess {
   public static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
   private static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";
 
-  private final ActorRef<PartitionLog.Command> writer;
+  private final Supplier<ActorRef<PartitionLog.Command>> starter;
   private final BatchReader reader;
   private final BatchFinder finder;
   private final TailCache cache;
@@ -66,6 +66,7 @@ public final class LogAccess {
   private final Executor forClients;
   private final Supplier<String> diskFull;
   private final LongSupplier freeBytes;
+  private ActorRef<PartitionLog.Command> writer;
   private LogEvent writing;
   private LogState state = LogState.EMPTY;
 
@@ -88,12 +89,24 @@ public final class LogAccess {
         context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(DISK_DISPATCHER));
     this.forClients =
         context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(CLIENT_DISPATCHER));
-    this.writer =
-        context.spawn(
-            PartitionLog.create(persistenceId, place.journal(), place.snapshotStore(), owner),
-            "log",
-            DispatcherSelector.sameAsParent());
-    context.watch(writer);
+    this.starter =
+        () -> {
+          ActorRef<PartitionLog.Command> child =
+              context.spawn(
+                  PartitionLog.create(persistenceId, place.journal(), place.snapshotStore(), owner),
+                  "log",
+                  DispatcherSelector.sameAsParent());
+          context.watch(child);
+          return child;
+        };
+    this.writer = starter.get();
+  }
+
+  /** Starts the log's actor again after it has failed. The recovered log may have more records. */
+  public void recover() {
+    cache.clear();
+    writing = null;
+    writer = starter.get();
   }
 
   /** Why records should be rejected; null while there is enough disk space. */

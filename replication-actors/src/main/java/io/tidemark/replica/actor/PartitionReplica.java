@@ -236,7 +236,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onReply(ReplicaMessage.Reply reply) {
     if (reply.response() instanceof FetchResponse fetched
         && fetched.records().hasRemaining()
-        && log.diskFull() != null) {
+        && !core.mayCopy(log.disk())) {
       // The answer is still useful: the leader's log start offset tells which records can be
       // deleted here.
       timers.startSingleTimer(
@@ -423,6 +423,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
                   it ->
                       self.tell(
                           new ReplicaMessage.Reply(verify.requestId(), (ReplicaResponse) it))));
+    } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
+      node.broker().tell(new ReplicaNotice.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       getContext().getSelf().tell(new CheckRetention());
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {

@@ -28,6 +28,9 @@ public sealed interface ReplicaNotice extends BrokerMessage.Local {
   /** Tells the broker that this replica has stopped as requested, so its log can be deleted. */
   record ReplicaRemoved(PartitionId partition) implements ReplicaNotice {}
 
+  /** Tells the broker that this leader's disk is much slower than those of its followers. */
+  record DiskIsSlow() implements ReplicaNotice {}
+
   /** Tells the broker that the metadata has arrived. */
   record ViewTaken(PartitionId partition, PartitionView view) implements ReplicaNotice {}
 

@@ -1,12 +1,17 @@
 package io.tidemark.broker.actor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.FishingOutcomes;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.broker.BrokerInput;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
@@ -37,9 +42,12 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** A broker as an actor, between its replicas and a controller. */
 class BrokerNodeTest {
@@ -55,7 +63,7 @@ class BrokerNodeTest {
               (disk, method, arguments) ->
                   switch (method.getName()) {
                     case "quarantined" -> List.of();
-                    case "isFull" -> false;
+                    case "check" -> new BrokerInput.DiskChecked(0, false, 1 << 30);
                     default -> new CompletableFuture<>();
                   });
 
@@ -89,6 +97,7 @@ class BrokerNodeTest {
                     new LocalReplicas(),
                     List.of(),
                     EMPTY,
+                    5_000,
                     image -> {},
                     moved -> {},
                     1,
@@ -170,6 +179,35 @@ class BrokerNodeTest {
 
     assertEquals("a bit flipped", described.receiveMessage(TIMEOUT).failure());
     assertEquals(List.of(), List.copyOf(toReplicas));
+  }
+
+  @Test
+  void heartbeats_continue_while_the_log_file_hangs() throws InterruptedException {
+    Semaphore blocked = new Semaphore(0);
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    AppenderBase<ILoggingEvent> file =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent line) {
+            blocked.release();
+            disk.join();
+          }
+        };
+    file.start();
+    Logger log = (Logger) LoggerFactory.getLogger(BrokerNode.class);
+    log.addAppender(file);
+    try {
+      broker.tell(new ReplicaFailed(PARTITION, 1, "the disk failed", false));
+      assertTrue(blocked.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+
+      controller = kit.createTestProbe();
+      broker.tell(new ControllerMoved(2, "host:2", controller.getRef()::tell));
+
+      asked(ControllerRequest.Heartbeat.class);
+    } finally {
+      disk.complete(null);
+      log.detachAppender(file);
+    }
   }
 
   private static MetadataRecord registration(UUID incarnation) {

@@ -1,0 +1,225 @@
+package io.tidemark.quorum;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogSnapshot;
+import io.tidemark.log.Voter;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.FetchSnapshotResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.record.CorruptRecordException;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.replication.FollowerCore.Following;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect.Send;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Reads the metadata from the quorum's leader while this member's own log hangs or has failed. So
+ * its node still finds the controller, keeps its session, and learns of new leaders and ACLs.
+ *
+ * <p>Invariant: it fetches as a consumer does. It gets only committed records, and acknowledges and
+ * promises nothing. So it needs no disk, and has no part in any election or commit.
+ */
+final class MetadataReader {
+  /** Far above the IDs of the member's own requests. */
+  private static final long FIRST_REQUEST_ID = 1L << 62;
+
+  /** No voter has it, so these requests do not count as a voter's sign of life. */
+  private static final UUID NO_DIRECTORY = new UUID(0, 0);
+
+  private final int self;
+  private final QuorumSettings settings;
+  private final Roles roles;
+
+  /** The node has all committed records below it. Nothing is read before it has any. */
+  private long offset;
+
+  /** Whether the quorum has accepted this directory. An old copy must get no metadata. */
+  private boolean accepted;
+
+  private boolean active;
+  private int asked = Roles.NO_NODE;
+  private int leader = Roles.NO_NODE;
+  private int epoch;
+  private long requestId = FIRST_REQUEST_ID;
+  private boolean outstanding;
+  private long deadline;
+
+  /** Null unless the leader has deleted the next records. */
+  private SnapshotFetch snapshot;
+
+  MetadataReader(int self, QuorumSettings settings, Roles roles) {
+    this.self = self;
+    this.settings = settings;
+    this.roles = roles;
+  }
+
+  static boolean isOwn(long requestId) {
+    return requestId >= FIRST_REQUEST_ID;
+  }
+
+  void applied(long endOffset) {
+    offset = Math.max(offset, endOffset);
+  }
+
+  /** The leader that answers; none while this reader is not needed, or is searching. */
+  int leader() {
+    return leader;
+  }
+
+  int epoch() {
+    return epoch;
+  }
+
+  /**
+   * Starts, continues or ends the reading. It continues until the member has caught up.
+   *
+   * @param knownLeader the leader that the node knows, in {@code knownEpoch}
+   */
+  void step(int knownLeader, int knownEpoch, QuorumStep step) {
+    accepted |= roles.following == null ? roles.leading != null : roles.following.trustsLeader();
+    boolean isBehind =
+        roles.voteStore.isPending() || roles.highWatermark() < offset || roles.epoch() < epoch;
+    if (!mayRead() || !(step.now() >= neededAt() || (active && isBehind))) {
+      active = false;
+      leader = Roles.NO_NODE;
+      abandonRequest();
+    } else if (!active) {
+      active = true;
+      leader = knownLeader == self ? Roles.NO_NODE : knownLeader;
+      epoch = leader == Roles.NO_NODE ? 0 : knownEpoch;
+      asked = leader == Roles.NO_NODE ? nextVoter() : leader;
+      fetch(step);
+    } else if (step.now() >= deadline) {
+      if (outstanding) {
+        leader = Roles.NO_NODE;
+        asked = nextVoter();
+      }
+      fetch(step);
+    }
+  }
+
+  private boolean mayRead() {
+    return accepted
+        && offset > 0
+        && roles.leading == null
+        && roles.state != QuorumState.STOPPED
+        && !roles.voters.without(self).isEmpty();
+  }
+
+  private long neededAt() {
+    LogWriter writer = roles.voteStore.writer();
+    if (roles.state == QuorumState.FAILED) {
+      return 0;
+    }
+    return writer.isBusy() ? writer.startedAt() + settings.fetchTimeoutNanos() / 4 : Long.MAX_VALUE;
+  }
+
+  private int nextVoter() {
+    List<Integer> others = roles.voters.without(self).stream().map(Voter::id).toList();
+    return others.isEmpty() ? asked : others.get((others.indexOf(asked) + 1) % others.size());
+  }
+
+  private void abandonRequest() {
+    requestId = snapshot == null ? requestId : snapshot.nextRequestId();
+    snapshot = null;
+    outstanding = false;
+  }
+
+  private void fetch(QuorumStep step) {
+    abandonRequest();
+    FetchRequest request =
+        FetchRequest.reader(
+            PartitionId.METADATA, -1, offset, settings.fetchMaxWaitMs(), settings.fetchMaxBytes());
+    step.replicate(out -> out.add(new Send(++requestId, asked, request)));
+    await(step);
+  }
+
+  private void await(QuorumStep step) {
+    outstanding = true;
+    deadline = step.now() + settings.fetchMaxWaitMs() * 1_000_000L + settings.requestTimeoutNanos();
+  }
+
+  void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
+    if (snapshot != null && snapshot.isAnswerTo(answeredId)) {
+      snapshotAnswered((FetchSnapshotResponse) response, step);
+    } else if (snapshot == null && outstanding && answeredId == requestId) {
+      fetchAnswered((FetchResponse) response, step);
+    }
+  }
+
+  private void fetchAnswered(FetchResponse response, QuorumStep step) {
+    ErrorCode error = response.error();
+    if (error != ErrorCode.NONE && error != ErrorCode.SNAPSHOT_NEEDED) {
+      int named = response.currentLeader().leaderId();
+      leader = Roles.NO_NODE;
+      asked = named == Roles.NO_NODE || named == self || named == asked ? nextVoter() : named;
+      backOff(step);
+      return;
+    }
+    leader = asked;
+    epoch = response.currentLeader().leaderEpoch();
+    if (error == ErrorCode.SNAPSHOT_NEEDED) {
+      Following reader = new Following(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
+      snapshot = new SnapshotFetch(reader, settings, requestId);
+      snapshot.ask(step);
+      await(step);
+    } else if (take(response.records(), step)) {
+      fetch(step);
+    } else {
+      backOff(step);
+    }
+  }
+
+  /** Returns false when the records were damaged on their way. */
+  private boolean take(ByteBuffer records, QuorumStep step) {
+    long end = offset;
+    try {
+      for (RecordBatch batch : RecordBatches.list(records.duplicate())) {
+        batch.validate();
+        if (batch.baseOffset() > end) {
+          return false;
+        }
+        end = Math.max(end, batch.nextOffset());
+      }
+    } catch (CorruptRecordException e) {
+      return false;
+    }
+    if (end > offset) {
+      offset = end;
+      step.add(new QuorumEffect.RecordsRead(records, end));
+    }
+    return true;
+  }
+
+  /** After any failure, the next fetch begins the snapshot again. */
+  private void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
+    LogSnapshot whole = snapshot.answered(response, step);
+    if (whole != null) {
+      applied(whole.endOffset());
+      step.add(new QuorumEffect.SnapshotRead(whole));
+      fetch(step);
+    } else if (response.error() == ErrorCode.NONE) {
+      await(step);
+    } else {
+      backOff(step);
+    }
+  }
+
+  private void backOff(QuorumStep step) {
+    abandonRequest();
+    deadline = step.now() + settings.retryBackoffNanos();
+  }
+
+  long nextDeadline() {
+    if (active) {
+      return deadline;
+    }
+    return mayRead() ? neededAt() : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,185 @@
+package io.tidemark.replica;
+
+import io.tidemark.replication.FollowerProgress;
+import io.tidemark.replication.Patience;
+import io.tidemark.replication.ReplicaSettings;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Finds the followers that are much slower than a majority of the replicas. A follower is
+ * <i>late</i> while it has lacked records of the majority for too long. It is then <i>on
+ * probation</i> until it has not been late for a pause.
+ *
+ * <p>Three rules keep the ISR from flapping. The limit grows with the time that the majority itself
+ * needs, as under full load. The leader's own pauses do not count. And the pause grows when a
+ * follower is late again soon.
+ */
+class SlowFollowers {
+  private static final long NOTHING = -1;
+  private static final long MOST_FIRST_PAUSE_NANOS = 2_000_000_000;
+  private static final int FIRST_PAUSE_LIMITS = 10;
+  private static final int PAUSE_GROWTH = 4;
+
+  /**
+   * A probation lasts at most this many first pauses. Under full load, a healthy follower may keep
+   * up only while the leader waits for it.
+   */
+  private static final int LONGEST_PAUSES = 30;
+
+  /** Each quicker write lowers the usual time by this fraction. */
+  private static final int DECAY = 8;
+
+  /** One incarnation of a follower. */
+  private static final class Follower {
+    private final long brokerEpoch;
+    private final Patience patience = new Patience();
+
+    /** The majority's end offset that this follower has to reach next. */
+    private long owed = NOTHING;
+
+    private boolean late;
+    private boolean onProbation;
+    private long pauseNanos;
+    private long probationFrom;
+    private long probationUntil;
+
+    Follower(long brokerEpoch) {
+      this.brokerEpoch = brokerEpoch;
+    }
+  }
+
+  private final Map<Integer, Follower> followers = new HashMap<>();
+  private final long leastNanos;
+  private final long mostNanos;
+  private final long firstFetchNanos;
+  private final long firstPauseNanos;
+
+  /** The end offset whose way to the majority is being timed. */
+  private long timedOffset = NOTHING;
+
+  private long timedSince;
+  private long lastNanos;
+
+  /** The longest recent time that two writes in a row have needed. One outage does not count. */
+  private long usualNanos;
+
+  SlowFollowers(ReplicaSettings settings) {
+    // With a minimum size, the leader itself holds back a follower's fetch.
+    long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
+    leastNanos = (settings.slowFollowerTimeMaxMs() + heldBackMs) * ReplicaSettings.NANOS_PER_MS;
+    mostNanos = settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    firstFetchNanos = settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    firstPauseNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * leastNanos);
+  }
+
+  /**
+   * Times how long records take to reach a majority.
+   *
+   * @param endOffset the leader's, with the append in flight
+   */
+  void majorityReached(long majorityEnd, long endOffset, long now) {
+    if (timedOffset != NOTHING && majorityEnd >= timedOffset) {
+      long took = Math.max(0, now - timedSince);
+      usualNanos = Math.max(Math.min(took, lastNanos), usualNanos - usualNanos / DECAY);
+      lastNanos = took;
+      timedOffset = NOTHING;
+    }
+    if (timedOffset == NOTHING && majorityEnd < endOffset) {
+      timedOffset = endOffset;
+      timedSince = now;
+    }
+  }
+
+  /** How long a majority needs for new records. */
+  long majorityNanos() {
+    return Math.max(lastNanos, usualNanos);
+  }
+
+  /**
+   * Compares a follower with the majority.
+   *
+   * @param holdsUp whether the high watermark waits for this follower now
+   * @return whether the follower has become late, or has ceased to be late or on probation
+   */
+  boolean compare(
+      int replica, FollowerProgress progress, boolean holdsUp, long majorityEnd, long now) {
+    Follower it = followers.get(replica);
+    if (it == null || it.brokerEpoch != progress.brokerEpoch()) {
+      it = new Follower(progress.brokerEpoch());
+      followers.put(replica, it);
+    }
+    boolean wasLate = it.late;
+    boolean wasOnProbation = it.onProbation;
+    if (progress.endOffset() >= it.owed || !(holdsUp || it.onProbation)) {
+      it.owed = NOTHING;
+      if (it.late) {
+        it.late = false;
+        it.probationUntil = Math.min(now + it.pauseNanos, it.probationFrom + longestNanos());
+      }
+    }
+    it.onProbation &= it.late || now < it.probationUntil;
+    if (it.owed == NOTHING && progress.endOffset() < majorityEnd && (holdsUp || it.onProbation)) {
+      it.owed = majorityEnd;
+      it.patience.start(now);
+    }
+    if (it.owed != NOTHING && !it.late && isOver(it.patience, limitFor(progress), now)) {
+      it.late = true;
+      beginProbation(it, now);
+    }
+    return it.late != wasLate || it.onProbation != wasOnProbation;
+  }
+
+  boolean isOver(Patience patience, long limit, long now) {
+    return patience.isOver(limit, now);
+  }
+
+  /** Before its first fetch, a follower must learn of the epoch, and perhaps create its log. */
+  private long limitFor(FollowerProgress progress) {
+    long least = progress.hasFetched() ? leastNanos : Math.max(leastNanos, firstFetchNanos);
+    return Math.min(Patience.limit(least, majorityNanos()), Math.max(least, mostNanos));
+  }
+
+  private void beginProbation(Follower it, long now) {
+    if (!it.onProbation) {
+      boolean again = it.pauseNanos > 0 && now - it.probationUntil < longestNanos();
+      it.pauseNanos =
+          again ? Math.min(PAUSE_GROWTH * it.pauseNanos, longestNanos()) : firstPauseNanos;
+      it.onProbation = true;
+      it.probationFrom = now;
+    }
+  }
+
+  private long longestNanos() {
+    return LONGEST_PAUSES * firstPauseNanos;
+  }
+
+  /** Forgets all followers, because none of them can be spared. */
+  void clear() {
+    followers.clear();
+    timedOffset = NOTHING;
+  }
+
+  boolean isLate(int replica) {
+    Follower it = followers.get(replica);
+    return it != null && it.late;
+  }
+
+  boolean isOnProbation(int replica) {
+    Follower it = followers.get(replica);
+    return it != null && it.onProbation;
+  }
+
+  long nextDeadline() {
+    long next = Long.MAX_VALUE;
+    for (Follower it : followers.values()) {
+      if (!it.late && it.owed != NOTHING) {
+        next = Math.min(next, it.patience.nextLook());
+      }
+      if (!it.late && it.onProbation) {
+        next = Math.min(next, it.probationUntil);
+      }
+    }
+    return next;
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.replica;
+
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.replication.Patience;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Throttle;
+
+/** Builds a leader that treats slow followers wrongly, for a shell outside of this package. */
+public final class SimSlowFollowers {
+  public enum Mistake {
+    KEPT,
+    BELOW_MIN_ISR,
+    NO_PROBATION,
+    FIXED_LIMIT,
+    OWN_PAUSE_COUNTS
+  }
+
+  private SimSlowFollowers() {}
+
+  public static ReplicaCore with(
+      Mistake mistake,
+      int self,
+      PartitionId partition,
+      ReplicaSettings settings,
+      Throttle throttle) {
+    return new ReplicaCore(self, partition, settings, throttle) {
+      @Override
+      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
+        return new InSyncReplicas(self, led, settings, firstRequestId, slow(mistake, settings)) {
+          @Override
+          int enough() {
+            return switch (mistake) {
+              case KEPT -> led.state().replicas().size();
+              case BELOW_MIN_ISR -> 2;
+              default -> super.enough();
+            };
+          }
+        };
+      }
+    };
+  }
+
+  private static SlowFollowers slow(Mistake mistake, ReplicaSettings settings) {
+    return new SlowFollowers(settings) {
+      @Override
+      boolean isOnProbation(int replica) {
+        return mistake != Mistake.NO_PROBATION && super.isOnProbation(replica);
+      }
+
+      @Override
+      long majorityNanos() {
+        return mistake == Mistake.FIXED_LIMIT ? 0 : super.majorityNanos();
+      }
+
+      @Override
+      boolean isOver(Patience patience, long limit, long now) {
+        boolean paused = now - patience.nextLook() >= limit;
+        return super.isOver(patience, limit, now)
+            || (paused && mistake == Mistake.OWN_PAUSE_COUNTS);
+      }
+    };
+  }
+}

@@ -1,0 +1,156 @@
+package io.tidemark.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** A leader with the default settings, and followers that hold up its writes. */
+class SlowFollowerScenariosTest {
+  private static final int A = 1;
+  private static final int B = 2;
+  private static final int C = 3;
+
+  private final ReplicaScenario scenario = new ReplicaScenario(ReplicaSettings.DEFAULT, A, B, C);
+
+  private void lead(int minInsync) {
+    scenario.minInsync(minInsync).elect(A, 1, A, B, C);
+    scenario.settle();
+  }
+
+  private long write() {
+    long token = scenario.produce(A, Acks.ALL, "record");
+    scenario.pump();
+    return token;
+  }
+
+  private void pass(int millis) {
+    for (int passed = 0; passed < millis; passed += 10) {
+      scenario.pass(10);
+      scenario.pump();
+    }
+  }
+
+  private Set<Integer> isr() {
+    return Set.copyOf(scenario.state().isr());
+  }
+
+  /** Returns when the follower has the record, which it missed for 200 ms. */
+  private void holdUpOneWrite(int follower) {
+    scenario.produce(A, Acks.ALL, "record");
+    ReplicaScenario.Packet late = scenario.intercept(it -> it.to() == follower);
+    scenario.pump();
+    pass(200);
+    scenario.deliver(late);
+    scenario.pump();
+  }
+
+  @Test
+  void a_follower_leaves_after_it_has_held_up_a_write_for_200_ms() {
+    lead(2);
+    scenario.isolate(C);
+    long token = write();
+
+    pass(190);
+    assertNull(scenario.answerTo(token));
+    pass(10);
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    assertEquals(Set.of(A, B), isr());
+    assertTrue(scenario.replica(A).warnings.get(0).contains("slow-follower-time-max"));
+  }
+
+  @Test
+  void a_follower_stays_when_min_isr_needs_it() {
+    lead(3);
+    scenario.isolate(C);
+    write();
+
+    pass(5_000);
+
+    assertEquals(Set.of(A, B, C), isr());
+  }
+
+  @Test
+  void followers_stay_when_the_leader_alone_has_the_record() {
+    lead(1);
+    scenario.isolate(B);
+    scenario.isolate(C);
+    write();
+
+    pass(5_000);
+
+    assertEquals(Set.of(A, B, C), isr());
+  }
+
+  @Test
+  void a_pause_of_the_leader_does_not_count_against_a_follower() {
+    lead(2);
+    scenario.isolate(C);
+    write();
+
+    scenario.pass(1_000);
+    scenario.pump();
+
+    assertEquals(Set.of(A, B, C), isr());
+  }
+
+  @Test
+  void a_follower_has_2_s_for_its_first_fetch_of_an_epoch() {
+    lead(2);
+    scenario.isolate(C);
+    scenario.elect(A, 2, A, B, C);
+    scenario.settle();
+    long token = write();
+
+    pass(1_990);
+    assertNull(scenario.answerTo(token));
+    pass(10);
+
+    assertNotNull(scenario.answerTo(token));
+  }
+
+  @Test
+  void a_follower_returns_after_2_s_and_after_8_s_the_next_time() {
+    lead(2);
+    for (int pause : new int[] {2_000, 8_000}) {
+      holdUpOneWrite(C);
+
+      pass(pause - 10);
+      assertEquals(Set.of(A, B), isr());
+      pass(10);
+      assertEquals(Set.of(A, B, C), isr());
+    }
+  }
+
+  @Test
+  void a_follower_on_probation_replaces_one_that_hangs() {
+    lead(2);
+    holdUpOneWrite(C);
+    scenario.isolate(B);
+    long token = write();
+
+    pass(200);
+
+    assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    assertEquals(Set.of(A, C), isr());
+  }
+
+  @Test
+  void a_follower_on_probation_returns_at_once_below_min_isr() {
+    lead(2);
+    holdUpOneWrite(C);
+    scenario.crash(B);
+    scenario.replica(B).eligible = false;
+
+    scenario.elect(A, 1, A);
+    scenario.pump();
+
+    assertEquals(Set.of(A, C), isr());
+  }
+}

@@ -1,0 +1,271 @@
+package io.tidemark.processes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.bench.faults.NodeFaults;
+import io.tidemark.cli.local.BlockingCalls;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.common.PartitionState;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Three processes with the default settings, whose disks hang, are slow or are full. The tests
+ * print how long writes have waited. Those times depend on the machine, so only {@code
+ * -Dtidemark.sick-disk.measure=true} compares them with their bounds, and counts changes of the
+ * ISR.
+ */
+@Tag("long")
+class SickDiskTest {
+  private static final String MEASURE = "tidemark.sick-disk.measure";
+  private static final int PARTITIONS = 3;
+
+  private static ForkedCluster cluster;
+
+  private final String topic = "t-" + UUID.randomUUID();
+  private final List<Writer> writers = new ArrayList<>();
+  private Producer<ByteBuffer, ByteBuffer> producer;
+
+  enum Fault {
+    HANGS(NodeFaults::hangDisk, "hangs"),
+    SLOW(it -> it.slowDisk(Duration.ofMillis(500)), "is slow"),
+    FULL(NodeFaults::fillDisk, "is full");
+
+    final Function<NodeFaults, Runnable> begin;
+    final String logged;
+
+    Fault(Function<NodeFaults, Runnable> begin, String logged) {
+      this.begin = begin;
+      this.logged = logged;
+    }
+  }
+
+  /** Sends the next record when the last one is acknowledged. */
+  private final class Writer {
+    final int partition;
+    final AtomicLong written = new AtomicLong();
+    final AtomicLong longestNanos = new AtomicLong();
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+    volatile long countsFrom = System.nanoTime();
+    volatile boolean stops;
+
+    Writer(int partition, int bytes) {
+      this.partition = partition;
+      send(bytes);
+    }
+
+    private void send(int bytes) {
+      long began = System.nanoTime();
+      producer
+          .send(new ProducerRecord<>(topic, partition, null, ByteBuffer.allocate(bytes)))
+          .whenCompleteAsync(
+              (done, failure) -> {
+                longestNanos.accumulateAndGet(
+                    System.nanoTime() - Math.max(began, countsFrom), Math::max);
+                written.incrementAndGet();
+                if (failure != null) {
+                  ended.completeExceptionally(failure);
+                } else if (stops) {
+                  ended.complete(null);
+                } else {
+                  send(bytes);
+                }
+              },
+              CompletableFuture.delayedExecutor(bytes > 1_000 ? 0 : 10, TimeUnit.MILLISECONDS));
+    }
+
+    void resetClock() {
+      countsFrom = System.nanoTime();
+      longestNanos.set(0);
+    }
+  }
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster =
+        new ForkedCluster(
+                ForkedJava.fullSpeed(), List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"))
+            .withFaults()
+            .start();
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    cluster.close();
+  }
+
+  @AfterEach
+  void every_write_succeeds_and_every_replica_returns() throws Exception {
+    Brokers.IDS.forEach(id -> cluster.faults(id).heal());
+    writers.forEach(it -> it.stops = true);
+    for (Writer writer : writers) {
+      BlockingCalls.await(writer.ended);
+    }
+    cluster.awaitInSync(topic);
+  }
+
+  private TopicDescription write(int writersEach, int bytes) throws Exception {
+    cluster.createTopic(topic, PARTITIONS);
+    producer =
+        Producer.create(
+            ProducerSettings.create(
+                cluster.client(), Serializer.byteBuffer(), Serializer.byteBuffer()));
+    for (int i = 0; i < PARTITIONS * writersEach; i++) {
+      writers.add(new Writer(i % PARTITIONS, bytes));
+    }
+    awaitWrites(50);
+    cluster.awaitInSync(topic);
+    TopicDescription ready = awaitTopic("a controller", it -> it.controllerId() > 0);
+    writers.forEach(Writer::resetClock);
+    return ready;
+  }
+
+  private void awaitWrites(int more) {
+    for (Writer writer : writers) {
+      long goal = writer.written.get() + more;
+      Polling.await("writes to partition " + writer.partition, Polling.TIMEOUT)
+          .failFast("a write has failed", writer.ended::isCompletedExceptionally)
+          .until(() -> writer.written.get() >= goal);
+    }
+  }
+
+  private TopicDescription awaitTopic(String what, Predicate<TopicDescription> condition) {
+    return Polling.until(
+        what, () -> BlockingCalls.await(cluster.client().describeTopic(topic)), condition);
+  }
+
+  private void waited(String who, Predicate<Writer> which, long boundMs) {
+    long ms =
+        writers.stream().filter(which).mapToLong(it -> it.longestNanos.get()).max().orElse(0)
+            / 1_000_000;
+    System.out.printf("longest wait, %s: %d ms%n", who, ms);
+    assertTrue(!Boolean.getBoolean(MEASURE) || ms <= boundMs, who + ": " + ms + " ms");
+  }
+
+  private void strike(Fault fault, boolean controller) throws Exception {
+    TopicDescription before = write(1, 100);
+    int sick = controller ? before.controllerId() : before.controllerId() % 3 + 1;
+    Predicate<Writer> led = it -> before.partitions().get(it.partition).leader() == sick;
+
+    fault.begin.apply(cluster.faults(sick));
+
+    awaitTopic(
+        "node " + sick + " is in no ISR, and is not fenced",
+        it ->
+            it.partitions().stream().noneMatch(partition -> partition.isr().contains(sick))
+                && it.unfenced().size() == 3);
+    awaitWrites(20);
+    Polling.untilContains(
+        () -> Files.readString(cluster.nodes().logOf(sick)),
+        "Disk of broker %d %s".formatted(sick, fault.logged));
+    String role = fault + (controller ? ", controller and " : ", ");
+    waited(role + "follower", led.negate(), controller ? 6_000 : 500);
+    waited(role + "leader", led, 6_000);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void writes_continue_without_a_node_whose_disk_is_sick(Fault fault) throws Exception {
+    strike(fault, false);
+  }
+
+  @Test
+  void writes_continue_without_a_controller_whose_disk_hangs() throws Exception {
+    strike(Fault.HANGS, true);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SLOW", "FULL"})
+  @EnabledIfSystemProperty(named = MEASURE, matches = "true")
+  void writes_continue_without_a_controller_whose_disk_is_slow_or_full(Fault fault)
+      throws Exception {
+    strike(fault, true);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = MEASURE, matches = "true")
+  void writes_continue_within_3_s_after_all_disks_were_full() throws Exception {
+    write(1, 100);
+    Brokers.IDS.forEach(id -> cluster.faults(id).fillDisk());
+    Thread.sleep(10_000);
+
+    Brokers.IDS.forEach(id -> cluster.faults(id).heal());
+    writers.forEach(Writer::resetClock);
+
+    awaitWrites(20);
+    waited("after all disks were full", it -> true, 3_000);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = MEASURE, matches = "true")
+  void the_isr_stays_under_full_load() throws Exception {
+    TopicDescription before = write(4, 500_000);
+    Thread.sleep(15_000);
+    changedAtMost(0, "full load", before);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = MEASURE, matches = "true")
+  void the_isr_stays_when_all_disks_are_slow() throws Exception {
+    TopicDescription before = write(1, 100);
+    Brokers.IDS.forEach(id -> cluster.faults(id).slowDisk(Duration.ofMillis(500)));
+    Thread.sleep(15_000);
+    changedAtMost(0, "all flushes take 500 ms", before);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = MEASURE, matches = "true")
+  void the_isr_stays_through_short_pauses_and_changes_seldom_with_long_ones() throws Exception {
+    TopicDescription before = write(1, 100);
+    for (int i = 0; i < 30; i++) {
+      pause(i % 3 + 1, 100, 250);
+    }
+    changedAtMost(0, "30 pauses of 100 ms", before);
+    for (int i = 0; i < 15; i++) {
+      pause(1, 400, 600);
+    }
+    changedAtMost(PARTITIONS, "15 more of 400 ms", before);
+  }
+
+  /** Stops all threads of a node, as its collector does. */
+  private static void pause(int id, int millis, int thenRunsMillis) throws Exception {
+    String script =
+        "kill -STOP %1$d; sleep 0.%2$03d; kill -CONT %1$d"
+            .formatted(cluster.process(id).pid(), millis);
+    assertEquals(0, new ProcessBuilder("sh", "-c", script).start().waitFor());
+    Thread.sleep(thenRunsMillis);
+  }
+
+  private void changedAtMost(int most, String load, TopicDescription before) {
+    int changes = epochs(awaitTopic("the topic", it -> true)) - epochs(before);
+    long written = writers.stream().mapToLong(it -> it.written.get()).sum();
+    System.out.printf("ISR changes, %s: %d in %d writes%n", load, changes, written);
+    assertTrue(changes <= most, load + ": " + changes + " changes");
+  }
+
+  private static int epochs(TopicDescription topic) {
+    return topic.partitions().stream().mapToInt(PartitionState::partitionEpoch).sum();
+  }
+}
