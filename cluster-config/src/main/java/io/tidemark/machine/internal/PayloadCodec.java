@@ -1,5 +1,6 @@
 package io.tidemark.machine.internal;
 
+import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.serialization.DisabledJavaSerializer;
 import akka.serialization.JavaSerializer;
@@ -30,6 +31,9 @@ import java.util.concurrent.ConcurrentHashMap;
 public class PayloadCodec {
   private static final ObjectMapper JSON = PersistentCollections.addTo(JsonMappers.create());
   private static final Payload NULL = new Payload("-", Parts.NONE);
+
+  /** The usual reply, which JSON cannot express. No class has this name. */
+  private static final Payload DONE = new Payload("+", Parts.NONE);
 
   /** Null without an actor system. */
   private final Serialization akka;
@@ -115,6 +119,9 @@ public class PayloadCodec {
     if (value == null) {
       return NULL;
     }
+    if (value instanceof Done) {
+      return DONE;
+    }
     Class<?> type = value instanceof Enum<?> it ? it.getDeclaringClass() : value.getClass();
     boolean isDeclared =
         type == declared.getRawClass()
@@ -131,6 +138,9 @@ public class PayloadCodec {
     String name = nameOf(payload);
     if (name.equals(NULL.type())) {
       return null;
+    }
+    if (name.equals(DONE.type())) {
+      return Done.done();
     }
     if (name.isEmpty() || !name.equals(payload.type())) {
       return decode(payload, declared, true);

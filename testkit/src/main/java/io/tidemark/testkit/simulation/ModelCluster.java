@@ -1,0 +1,258 @@
+package io.tidemark.testkit.simulation;
+
+import static io.tidemark.testkit.simulation.VirtualTime.MS;
+
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.core.SessionCore;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.machine.MachineCall;
+import io.tidemark.coordinator.machine.MachineLogic;
+import io.tidemark.coordinator.machine.MachineReply;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.protocol.TopicName;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Three nodes with one partition of a type of machine, their callers, and their faults: crashes,
+ * cuts, elections, compaction, and messages that are lost, late or repeated.
+ */
+public final class ModelCluster {
+  private static final long CALL_NANOS = 30_000 * MS;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
+
+  final ModelPartition partition;
+  private final VirtualTime time;
+  private final String topic;
+  private final List<ModelNode> nodes = new ArrayList<>();
+  private boolean hasFaults = true;
+
+  /**
+   * @param logicOfNode by the node's ID, from 1
+   */
+  public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
+    this.time = time;
+    this.topic = TopicName.MACHINES + logicOfNode.apply(1).name();
+    this.partition = new ModelPartition(topic);
+    for (int id : ModelPartition.NODES) {
+      nodes.add(new ModelNode(id, time, new Links(), logicOfNode.apply(id)));
+    }
+    nodes.forEach(ModelNode::start);
+    elect();
+    time.repeat(500, () -> hasFaults, this::injectFault);
+  }
+
+  /** Starts no further fault. The current ones end by themselves. */
+  public void heal() {
+    hasFaults = false;
+  }
+
+  private void injectFault() {
+    ModelNode node = time.random.nextBoolean() ? leader() : anyOf(nodes);
+    if (healthy().size() < 2 || !node.isHealthy()) {
+      return;
+    }
+    switch (time.random.nextInt(5)) {
+      case 0, 1 -> {
+        node.crash();
+        fail(node, "crashes", "restarts", node::start);
+      }
+      case 2 -> {
+        node.isCutOff = true;
+        fail(node, "is cut off", "is connected again", () -> node.isCutOff = false);
+      }
+      case 3 -> elect();
+      default -> {
+        time.step(() -> "the logs are compacted");
+        nodes.forEach(it -> it.log.compact());
+      }
+    }
+  }
+
+  private void fail(ModelNode node, String fault, String cure, Runnable end) {
+    time.step(() -> "node " + node.id + " " + fault);
+    if (node == leader()) {
+      time.within(50, this::elect);
+    }
+    time.within(
+        500,
+        () -> {
+          time.step(() -> "node " + node.id + " " + cure);
+          end.run();
+          node.learn(partition);
+        });
+  }
+
+  private void elect() {
+    int leader = anyOf(healthy()).id;
+    time.step(() -> "node " + leader + " becomes the leader");
+    partition.elect(leader, time.random.nextBoolean());
+    nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, () -> it.learn(partition)));
+  }
+
+  private ModelNode leader() {
+    return nodes.get(partition.state().leader() - 1);
+  }
+
+  private List<ModelNode> healthy() {
+    return nodes.stream().filter(ModelNode::isHealthy).toList();
+  }
+
+  private ModelNode anyOf(List<ModelNode> some) {
+    return some.get(time.random.nextInt(some.size()));
+  }
+
+  private boolean happens(int percent) {
+    return hasFaults && time.random.nextInt(100) < percent;
+  }
+
+  private void transmit(Runnable message) {
+    if (!happens(1)) {
+      time.within(happens(5) ? 200 : 3, message);
+    }
+    if (happens(3)) {
+      time.within(300, message);
+    }
+  }
+
+  private final class Links implements ModelNode.Network {
+    @Override
+    public void produce(ProduceRequest request, Consumer<? super Response> answer) {
+      partition.produce(request, answer::accept);
+      time.within(happens(10) ? 100 : 5, this::commit);
+    }
+
+    /** A leader that is not healthy commits nothing, and is replaced soon. */
+    private void commit() {
+      if (leader().isHealthy()) {
+        partition.commit();
+        leader().follow(partition);
+        nodes.forEach(it -> time.within(happens(5) ? 200 : 5, () -> it.follow(partition)));
+      }
+    }
+
+    @Override
+    public void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer) {
+      ModelNode receiver = nodes.get(to - 1);
+      transmit(
+          () -> {
+            if (!from.isHealthy() || !receiver.isHealthy()) {
+              return;
+            }
+            if (request instanceof ListOffsetsRequest) {
+              answer.accept(partition.latest(to));
+            } else {
+              receiver.asked((SessionRequest) request, answer);
+            }
+          });
+    }
+  }
+
+  /** A caller with the shipped {@link SessionCore}. */
+  public final class Caller {
+    private final SessionCore core;
+    private int waiting;
+    private boolean isTicking;
+
+    /**
+     * @param node its reads go there
+     */
+    public Caller(int node) {
+      core =
+          new SessionCore(
+              new SessionCore.Setup(
+                  topic, node, time.random.nextLong(), SessionRequest.SESSION_TIMEOUT_NANOS),
+              new Port());
+    }
+
+    /** The number of its calls without a result. */
+    public int waiting() {
+      return waiting;
+    }
+
+    /**
+     * @param result gets the reply and its position, or null and −1 when the call has timed out
+     */
+    public void call(
+        SessionRequest.Kind kind, MachineCall call, ObjLongConsumer<MachineReply> result) {
+      waiting++;
+      SessionCall.Callback callback =
+          new SessionCall.Callback() {
+            @Override
+            public void replied(ByteBuffer reply, long position) {
+              end(MachineReply.decode(reply), position);
+            }
+
+            @Override
+            public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+              if (error == ErrorCode.MESSAGE_TOO_LARGE) {
+                time.fail("A command is too large: " + reason, null);
+              }
+              end(null, -1);
+            }
+
+            private void end(MachineReply reply, long position) {
+              time.after(
+                  0,
+                  () -> {
+                    waiting--;
+                    result.accept(reply, position);
+                  });
+            }
+          };
+      core.submit(
+          new SessionCall(kind, count -> 0, call.encode(), 0, CALL_NANOS, callback), time.now());
+      core.flush(time.now());
+      if (!isTicking) {
+        tick();
+      }
+    }
+
+    private void tick() {
+      core.timePassed(time.now());
+      isTicking = waiting > 0;
+      if (isTicking) {
+        time.after(20 * MS, this::tick);
+      }
+    }
+
+    private final class Port implements SessionCore.Port {
+      @Override
+      public void send(int broker, long requestId, SessionRequest request) {
+        transmit(
+            () ->
+                nodes
+                    .get(broker - 1)
+                    .asked(request, it -> transmit(() -> answered(requestId, it))));
+      }
+
+      private void answered(long requestId, Response response) {
+        core.answered(requestId, (SessionResponse) response, time.now());
+        core.flush(time.now());
+      }
+
+      @Override
+      public void describe() {
+        var described =
+            new SessionCore.Described(
+                ErrorCode.NONE,
+                ModelPartition.ID.topicId(),
+                MAX_BATCH_BYTES,
+                List.of(partition.state()));
+        transmit(() -> core.described(described, time.now()));
+      }
+
+      @Override
+      public void seen(int index, int partitions, long position) {}
+    }
+  }
+}

@@ -1,0 +1,164 @@
+package io.tidemark.testkit.simulation;
+
+import static io.tidemark.testkit.simulation.VirtualTime.MS;
+
+import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.coordinator.Standby;
+import io.tidemark.coordinator.machine.MachineHost;
+import io.tidemark.coordinator.machine.MachineLogic;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** One node: the shipped {@link Standby} and {@link MachineHost}, on a {@link ModelLog}. */
+final class ModelNode {
+  /** The wall clock at the start of each run: the first day of 2030. */
+  static final long START_MS = 1_893_456_000_000L;
+
+  private static final int MAX_SKEW_MS = 200;
+  private static final int MIN_TICK_MS = 50;
+
+  /** The ways out of a node. */
+  interface Network {
+    void produce(ProduceRequest request, Consumer<? super Response> answer);
+
+    /** The request or its answer may be lost. */
+    void ask(ModelNode from, int to, ReplicaRequest<?> request, Consumer<Response> answer);
+  }
+
+  final int id;
+  final ModelLog log = new ModelLog();
+
+  /** Clients still reach a node that is cut off from the others. */
+  boolean isCutOff;
+
+  private final VirtualTime time;
+  private final Network network;
+  private final MachineLogic<?> logic;
+  private final long skewMs;
+  private final List<Runnable> waitingFetches = new ArrayList<>();
+
+  /** Null while the node is down. */
+  private Standby process;
+
+  ModelNode(int id, VirtualTime time, Network network, MachineLogic<?> logic) {
+    this.id = id;
+    this.time = time;
+    this.network = network;
+    this.logic = logic;
+    this.skewMs = time.random.nextInt(MAX_SKEW_MS);
+  }
+
+  boolean isHealthy() {
+    return process != null && !isCutOff;
+  }
+
+  void start() {
+    process =
+        new Standby(
+            new Standby.Setup(
+                id,
+                ModelPartition.ID,
+                host -> new MachineHost<>(logic, host, new UUID(id, id)),
+                status -> {},
+                SessionRequest.SESSION_TIMEOUT_NANOS),
+            0);
+    tick(process);
+  }
+
+  void crash() {
+    process = null;
+    waitingFetches.clear();
+  }
+
+  private void tick(Standby own) {
+    if (process == own) {
+      input(own, Standby::timePassed);
+      // Shorter ticks would only speed up a fail-over, and take most of the real time.
+      time.after(Math.max(MIN_TICK_MS, own.tickMs()) * MS, () -> tick(own));
+    }
+  }
+
+  /** Copies the metadata and the committed batches, unless the node is down or cut off. */
+  void follow(ModelPartition partition) {
+    if (isHealthy()) {
+      log.copy(partition.committed);
+      List<Runnable> waiting = List.copyOf(waitingFetches);
+      waitingFetches.clear();
+      waiting.forEach(Runnable::run);
+    }
+  }
+
+  void learn(ModelPartition partition) {
+    if (isHealthy()) {
+      input(process, it -> it.imageChanged(partition.image));
+      follow(partition);
+    }
+  }
+
+  void asked(SessionRequest request, Consumer<Response> answer) {
+    input(process, it -> it.asked(request, answer));
+  }
+
+  /** An input for a process that has crashed is dropped. */
+  private void input(Standby own, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
+    if (own != null && own == process) {
+      input
+          .apply(own.at(time.now(), START_MS + skewMs + time.now() / MS))
+          .forEach(effect -> perform(own, effect));
+    }
+  }
+
+  private void perform(Standby own, CoordinatorRuntimeEffect effect) {
+    if (effect instanceof CoordinatorRuntimeEffect.Send send) {
+      send(send, answerTo(own, send.requestId()));
+    } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
+      answerTo(own, offload.requestId()).accept(offload.work().get());
+    } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
+      log.compactionLimit = limit.offset();
+    } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
+      time.step(report::message);
+    } else {
+      throw new IllegalArgumentException("the model has no answer to " + effect);
+    }
+  }
+
+  private Consumer<Response> answerTo(Standby own, long requestId) {
+    return response -> time.within(3, () -> input(own, it -> it.answered(requestId, response)));
+  }
+
+  private void send(CoordinatorRuntimeEffect.Send send, Consumer<Response> answer) {
+    if (send.request() instanceof FetchRequest fetch) {
+      fetch(fetch, answer);
+    } else if (send.request() instanceof ProduceRequest produce) {
+      network.produce(produce, answer);
+    } else if (send.request() instanceof ReadStreamRequest read) {
+      try {
+        answer.accept(ReadStreamResponse.of(read.walk().read(log::batchAt)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    } else {
+      network.ask(this, send.broker(), send.request(), answer);
+    }
+  }
+
+  private void fetch(FetchRequest fetch, Consumer<Response> answer) {
+    if (fetch.fetchOffset() >= log.end() && fetch.maxWaitMs() > 0) {
+      waitingFetches.add(() -> fetch(fetch, answer));
+    } else {
+      answer.accept(log.fetch(fetch.fetchOffset(), 1 + time.random.nextInt(20)));
+    }
+  }
+}

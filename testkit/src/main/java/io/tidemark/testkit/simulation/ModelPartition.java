@@ -1,0 +1,106 @@
+package io.tidemark.testkit.simulation;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Replication as its guarantees describe it: there is one committed log, and only the leader of the
+ * newest epoch adds to it. A replaced leader's last append may be committed or not.
+ */
+final class ModelPartition {
+  static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
+  static final List<Integer> NODES = List.of(1, 2, 3);
+
+  private record Append(ProduceRequest request, Consumer<ProduceResponse> answer) {}
+
+  final List<RecordBatch> committed = new ArrayList<>();
+  MetadataImage image = MetadataImage.EMPTY;
+
+  private final Deque<Append> appends = new ArrayDeque<>();
+  private int epoch = -1;
+
+  ModelPartition(String topic) {
+    apply(new MetadataRecord.TopicCreated(topic, ID.topicId(), Map.of()));
+  }
+
+  private void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  PartitionState state() {
+    return image.partition(ID);
+  }
+
+  /**
+   * @param keepsAppends whether the new leader has the uncommitted batches of the old one
+   */
+  void elect(int leader, boolean keepsAppends) {
+    for (Append append : appends) {
+      if (keepsAppends) {
+        add(append);
+      }
+      append.answer().accept(notLeader());
+    }
+    appends.clear();
+    epoch++;
+    apply(
+        new MetadataRecord.PartitionChanged(
+            ID, new PartitionState(NODES, NODES, List.of(), leader, epoch, epoch, false)));
+  }
+
+  void produce(ProduceRequest request, Consumer<ProduceResponse> answer) {
+    if (request.leaderEpoch() == epoch) {
+      appends.add(new Append(request, answer));
+    } else {
+      answer.accept(notLeader());
+    }
+  }
+
+  private static ProduceResponse notLeader() {
+    return ProduceResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, "another node leads");
+  }
+
+  void commit() {
+    for (Append append = appends.poll(); append != null; append = appends.poll()) {
+      long offset = add(append);
+      append
+          .answer()
+          .accept(new ProduceResponse(ErrorCode.NONE, offset, 0, CurrentLeader.UNKNOWN, ""));
+    }
+  }
+
+  /** A batch begins with its offset, which its checksum does not cover. */
+  private long add(Append append) {
+    long offset = end();
+    ByteBuffer batch = append.request().batches();
+    ByteBuffer copy = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
+    committed.add(RecordBatch.at(copy.putLong(0, offset), 0));
+    return offset;
+  }
+
+  private long end() {
+    return committed.isEmpty() ? 0 : committed.get(committed.size() - 1).nextOffset();
+  }
+
+  ListOffsetsResponse latest(int node) {
+    return node == state().leader()
+        ? ListOffsetsResponse.of(end(), CurrentLeader.UNKNOWN)
+        : ListOffsetsResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, CurrentLeader.UNKNOWN);
+  }
+}
