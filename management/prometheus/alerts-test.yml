@@ -10,6 +10,8 @@ tests:
       - {series: 'tidemark_partitions_offline{instance="a"}', values: '0x720'}
       - {series: 'tidemark_partitions_under_min_isr{instance="a"}', values: '0x720'}
       - {series: 'tidemark_partitions_under_replicated{instance="a"}', values: '0x720'}
+      - {series: 'tidemark_machines_unavailable{instance="a"}', values: '0x720'}
+      - {series: 'tidemark_machines_divergences_total{instance="a"}', values: '1x720'}
       - {series: 'tidemark_brokers_fenced{instance="a"}', values: '0x720'}
       - {series: 'tidemark_voter_waiting{instance="a"}', values: '0x720'}
       - {series: 'tidemark_leader_elections_unclean_total{instance="a"}', values: '0x720'}
@@ -26,6 +28,7 @@ tests:
     alert_rule_test:
       - {eval_time: 695m, alertname: TidemarkCompactionFails, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkCompactionOverdue, exp_alerts: []}
+      - {eval_time: 700m, alertname: TidemarkMachinesAreFaulty, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkGroupStalled, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkNoController, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsOffline, exp_alerts: []}
@@ -135,3 +138,10 @@ tests:
       - {series: 'tidemark_voter_waiting{instance="a"}', values: '1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkVoterLost", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkMachinesAreFaulty
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_machines_unavailable{instance="a"}', values: '0x5 1x10'}
+      - {series: 'tidemark_machines_divergences_total{instance="b"}', values: '0x5 1x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkMachinesAreFaulty", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 2}]}

@@ -91,6 +91,13 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
           description: Its consumer hangs, or fails on a record. The dashboard names the member and the offset.
+      - alert: TidemarkMachinesAreFaulty
+        expr: tidemark_machines_unavailable > 0 or increase(tidemark_machines_divergences_total[15m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'State machines on {{ $labels.instance }} have failed, or differ from their leader'
+          description: An event handler throws, or is not deterministic. The dashboard names the machine and the reason.
       - alert: TidemarkCompactionFails
         expr: tidemark_compaction_failed > 0
         for: 15m

@@ -42,6 +42,7 @@ public final class TidemarkMetrics implements MeterBinder {
     watch.onSnapshot(new LagMeters(registry)::update);
     watch.onSnapshot(new CompactionMeters(registry)::update);
     watch.onSnapshot(new JournalMeters(registry, node)::update);
+    watch.onSnapshot(new MachineMeters(registry)::update);
     new RequestMetrics(node).bindTo(registry);
     new StorageMeters(node.storage()).bindTo(registry);
   }

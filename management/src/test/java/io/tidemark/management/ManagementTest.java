@@ -13,6 +13,9 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
@@ -41,6 +44,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ManagementTest {
   private static final int HTTP = FreePorts.find(1).get(0);
   private static final Pattern NAME = Pattern.compile("\\btidemark_[a-z_]+");
+
+  record TurnOn() implements Command<Boolean> {}
+
+  private static final MachineType<TurnOn, Boolean> SWITCHES =
+      MachineType.<TurnOn, Boolean>of("switch", false)
+          .onCommand(TurnOn.class, (on, turn, effect) -> effect.persist(turn).thenReply(now -> now))
+          .onEvent(TurnOn.class, (on, turn) -> true)
+          .withPartitions(1);
 
   @RegisterExtension
   private static final TidemarkTestKit TIDEMARK =
@@ -128,6 +139,16 @@ class ManagementTest {
     Map<String, Double> lagging =
         await(it -> it.getOrDefault("tidemark_group_lag{group=\"billing\"}", 0.0) == 15);
     assertEquals(Set.of(), unknownNames(lagging.keySet()));
+
+    for (int id = 1; id <= 3; id++) {
+      Machines.get(TIDEMARK.node(id)).init(SWITCHES);
+    }
+    Machines.get(TIDEMARK.node(1)).init(SWITCHES).refFor("hall").ask(new TurnOn());
+    await(
+        it ->
+            it.get("tidemark_machines") == 1
+                && it.get("tidemark_machines_in_memory") == 3
+                && it.get("tidemark_machines_commands_total") >= 1);
   }
 
   private void bind(int id) {

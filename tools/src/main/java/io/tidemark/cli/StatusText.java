@@ -1,5 +1,6 @@
 package io.tidemark.cli;
 
+import io.tidemark.management.status.MachineSummary;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.management.status.Problem;
 import io.tidemark.management.status.Severity;
@@ -42,6 +43,22 @@ final class StatusText {
               node.address() + modeOf(node)));
     }
     lines.add("");
+    for (MachineSummary it : status.machines()) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "Machine type '%s': %,d machines, %,d timers; %d of %d partitions led, %d of %d replicas loaded",
+              it.type(),
+              it.machines(),
+              it.timers(),
+              it.led(),
+              it.partitions(),
+              it.loaded(),
+              it.replicas()));
+    }
+    if (!status.machines().isEmpty()) {
+      lines.add("");
+    }
     lines.add("Last events, as node %d saw them:".formatted(status.reportedBy()));
     status.events().stream()
         .limit(EVENTS)

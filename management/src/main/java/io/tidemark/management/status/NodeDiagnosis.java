@@ -79,6 +79,7 @@ final class NodeDiagnosis {
     }
     checkDiskLimits();
     checkCompaction();
+    found.addAll(MachineDiagnosis.of(view, id, report));
     checkClock();
   }
 

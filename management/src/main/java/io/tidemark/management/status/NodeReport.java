@@ -11,7 +11,12 @@ import java.util.List;
  * @param silent the nodes that do not answer it
  */
 public record NodeReport(
-    long uptimeMs, BrokerStatus broker, Disk disk, List<ListedGroup> groups, List<Integer> silent) {
+    long uptimeMs,
+    BrokerStatus broker,
+    Disk disk,
+    List<ListedGroup> groups,
+    List<Integer> silent,
+    List<MachineReplica> machines) {
   /**
    * @param full whether the node rejects records for lack of space
    * @param flushMs mean time of the last flushes

@@ -56,6 +56,18 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "Synchronize the clocks, for example with NTP. Retention by time depends on them."),
     PARTITIONS_OFFLINE(Severity.CRITICAL, "Bring back the nodes whose replicas were in sync last."),
     UNDER_MIN_ISR(Severity.CRITICAL, "Bring back the missing replicas. Producers retry meanwhile."),
+    MACHINES_NOT_STARTED(
+        Severity.WARNING,
+        "Start the type on each node, with Machines.init. If it is no longer used, delete its topic."),
+    MACHINES_BLOCKED(
+        Severity.WARNING,
+        "A handler or a serializer does not return. Take a thread dump, and restart the node."),
+    MACHINE_FAILED(
+        Severity.WARNING,
+        "Other replicas serve the machine. Deploy code that can apply its events to this node, and restart it."),
+    MACHINE_DIVERGED(
+        Severity.WARNING,
+        "The node has taken the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
     GROUP_STALLED(
         Severity.WARNING,
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),

@@ -23,7 +23,8 @@ public record Status(
     long records,
     List<Node> nodes,
     List<Event> events,
-    List<EntityMove> failovers) {
+    List<EntityMove> failovers,
+    List<MachineSummary> machines) {
   /**
    * @param inSync how many of its replicas are in sync, leaders included
    * @param disk null when the node does not answer
@@ -62,7 +63,8 @@ public record Status(
         records,
         view.image().brokers().values().stream().map(it -> nodeOf(view, it)).toList(),
         history.events(view, failovers),
-        failovers);
+        failovers,
+        MachineSummary.of(view));
   }
 
   private static Node nodeOf(ClusterView view, Broker broker) {

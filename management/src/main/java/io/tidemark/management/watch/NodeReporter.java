@@ -6,6 +6,9 @@ import akka.actor.typed.ExtensionId;
 import io.tidemark.broker.BrokerStatus;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
+import io.tidemark.coordinator.StandbyStatus;
+import io.tidemark.coordinator.machine.MachinesStatus;
+import io.tidemark.management.status.MachineReplica;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.GroupRequest;
@@ -77,8 +80,26 @@ public final class NodeReporter implements Extension {
                     .thenCombine(
                         groups,
                         (space, listed) ->
-                            new NodeReport(system.uptime() * 1_000, status, space, listed, silent)),
+                            new NodeReport(
+                                system.uptime() * 1_000,
+                                status,
+                                space,
+                                listed,
+                                silent,
+                                machines())),
             ReportServer.executorOf(system));
+  }
+
+  private List<MachineReplica> machines() {
+    List<MachineReplica> found = new ArrayList<>();
+    long now = System.currentTimeMillis();
+    for (StandbyStatus it : node.standbys().status()) {
+      if (it.state() instanceof MachinesStatus state) {
+        found.add(
+            new MachineReplica(it.partition(), it.leads(), it.loaded(), now - it.atMs(), state));
+      }
+    }
+    return found;
   }
 
   /** A coordinator answers when its log is committed. While it cannot, its last answer counts. */

@@ -10,7 +10,7 @@ function showHeadline(tone, summary, detail) {
   document.title = `${summary} · Tidemark`;
 }
 
-function showStatus({healthy, summary, problems, reportedBy, counts, nodes, events, failovers}) {
+function showStatus({healthy, summary, problems, reportedBy, counts, nodes, events, failovers, machines}) {
   const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
   showHeadline(healthy ? 'GOOD' : worst, summary,
     `${number(counts.offline)} offline · ${number(counts.underMinIsr)} under min ISR · ${number(counts.underReplicated)} under-replicated`);
@@ -19,6 +19,10 @@ function showStatus({healthy, summary, problems, reportedBy, counts, nodes, even
     el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
   show('nodes', nodes.map(nodeCard));
   show('events', events.map(it => el(`li.${it.severity}`, el('time', time(it.timeMs)), it.text)));
+  show('types', table(['Type', 'Machines', 'In memory', 'Timers', 'Partitions led', 'Replicas loaded'], machines.map(it => [
+    it.type, number(it.machines), number(it.inMemory), number(it.timers),
+    pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
+    pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`)])));
   show('failovers', table(['Time', 'Fenced', 'Reason', 'Decided by', 'Entities were away for'], failovers.map(it => [
     time(it.timeMs), `Node ${it.node}`, it.silent ? 'Its session timed out' : 'Its process ended',
     it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.downtimeMs)} ms`])));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.BrokerStatus;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.machine.MachinesStatus;
 import io.tidemark.log.Voter;
 import io.tidemark.management.status.NodeReport.Disk;
 import io.tidemark.management.status.Peer.Contact;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Test;
 /** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
 class StatusTest {
   private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
+  private static final PartitionId SHOWS = new PartitionId(new UUID(1, 2), 0);
   private static final Disk SOUND = new Disk("/data", 500, 1_000, false, 1, null);
   private static final ReplicaStatus WHOLE = new ReplicaStatus(ORDERS, 0, 100, 100, null, false);
 
@@ -78,7 +80,8 @@ class StatusTest {
     peers.put(
         id,
         Peer.of(
-            new NodeReport(600_000, broker, disk, id == 1 ? groups : List.of(), List.of(silent)),
+            new NodeReport(
+                600_000, broker, disk, id == 1 ? groups : List.of(), List.of(silent), List.of()),
             0));
   }
 
@@ -147,6 +150,39 @@ class StatusTest {
     var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0, 0, 0);
     reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, overdue, false));
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
+  }
+
+  private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
+    var state =
+        new MachinesStatus(
+            "show", 7, 5, 2, 0, 0, 0, divergences, unavailable, Map.of("hamlet", "no handler"));
+    reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
+  }
+
+  private void reportsShows(int id, List<MachineReplica> machines) {
+    var replicas = List.of(WHOLE, new ReplicaStatus(SHOWS, 0, 9, 9, null, false));
+    var broker = new BrokerStatus(1, voters, replicas, List.of());
+    peers.put(
+        id, Peer.of(new NodeReport(600_000, broker, SOUND, List.of(), List.of(), machines), 0));
+  }
+
+  @Test
+  void machines_are_counted_once_and_each_of_their_faults_is_named() {
+    apply(new MetadataRecord.TopicCreated("__machines.show", SHOWS.topicId(), Map.of()));
+    apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
+    List.of(1, 2, 3).forEach(id -> runs(id, id < 3, 0, 0, 0));
+    assertTrue(status().healthy());
+    assertEquals(List.of(new MachineSummary("show", 7, 5, 2, 1, 1, 3, 3)), status().machines());
+
+    runs(3, false, 0, 0, 1);
+    assertOnly(Kind.MACHINE_FAILED, "1 machine of type 'show'. Machine 'hamlet': no handler");
+    assertEquals(2, status().machines().get(0).loaded());
+    runs(3, false, 0, 1, 0);
+    assertOnly(Kind.MACHINE_DIVERGED, "On node 3, machines of type 'show' differed");
+    runs(3, false, 20_000, 0, 0);
+    assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
+    reportsShows(3, List.of());
+    assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
   }
 
   @Test
@@ -258,7 +294,12 @@ class StatusTest {
         3,
         Peer.of(
             new NodeReport(
-                0, new BrokerStatus(1, voters, List.of(), notices), SOUND, List.of(), List.of()),
+                0,
+                new BrokerStatus(1, voters, List.of(), notices),
+                SOUND,
+                List.of(),
+                List.of(),
+                List.of()),
             4_000));
     assertEquals(
         List.of(new Event(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),

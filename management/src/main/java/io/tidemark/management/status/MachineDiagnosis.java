@@ -1,0 +1,83 @@
+package io.tidemark.management.status;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.tidemark.management.status.Problem.Kind;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Finds the problems of one node's state machines, at most one of each kind. A pure core. */
+final class MachineDiagnosis {
+  private static final long BLOCKED_MS = 10_000;
+
+  /** An application may need this time from the start of its node until it starts its types. */
+  private static final long START_MS = 30_000;
+
+  private MachineDiagnosis() {}
+
+  static List<Problem> of(ClusterView view, int node, NodeReport report) {
+    List<Problem> found = new ArrayList<>();
+    first(report, it -> it.state().unavailable() > 0)
+        .map(
+            it ->
+                Kind.MACHINE_FAILED.of(
+                    "Node %d cannot serve %s of type '%s'.%s",
+                    node,
+                    NumberText.count(it.state().unavailable(), "machine"),
+                    it.state().type(),
+                    example(it)))
+        .ifPresent(found::add);
+    first(report, it -> it.state().divergences() > 0)
+        .map(
+            it ->
+                Kind.MACHINE_DIVERGED.of(
+                    "On node %d, machines of type '%s' differed from the leader's in %s.%s",
+                    node,
+                    it.state().type(),
+                    NumberText.count(it.state().divergences(), "snapshot"),
+                    example(it)))
+        .ifPresent(found::add);
+    first(report, it -> it.silentMs() > BLOCKED_MS)
+        .map(
+            it ->
+                Kind.MACHINES_BLOCKED.of(
+                    "On node %d, partition %d of machine type '%s' has been blocked for %s.",
+                    node,
+                    it.partition().partition(),
+                    it.state().type(),
+                    NumberText.duration(it.silentMs())))
+        .ifPresent(found::add);
+    Set<PartitionId> running =
+        report.machines().stream().map(MachineReplica::partition).collect(toSet());
+    view.image().partitionsOn(node).stream()
+        .filter(it -> report.uptimeMs() > START_MS && !running.contains(it))
+        .filter(it -> view.replica(it, node).endOffset() > 0)
+        .map(view::topicOf)
+        .filter(it -> it.startsWith(TopicName.MACHINES))
+        .findFirst()
+        .map(
+            it ->
+                Kind.MACHINES_NOT_STARTED.of(
+                    "Node %d has replicas of machine type '%s', but does not run that type.",
+                    node, it.substring(TopicName.MACHINES.length())))
+        .ifPresent(found::add);
+    return found;
+  }
+
+  private static Optional<MachineReplica> first(
+      NodeReport report, Predicate<MachineReplica> wrong) {
+    return report.machines().stream().filter(wrong).findFirst();
+  }
+
+  private static String example(MachineReplica replica) {
+    return replica.state().problems().entrySet().stream()
+        .findFirst()
+        .map(it -> " Machine '%s': %s".formatted(it.getKey(), it.getValue()))
+        .orElse("");
+  }
+}
