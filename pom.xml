@@ -27,11 +27,12 @@
     <module>testkit</module>
     <module>projection</module>
     <module>entities</module>
+    <module>recipes</module>
     <module>management</module>
     <module>benchmarks</module>
     <module>system-tests</module>
     <module>examples/event-sourced</module>
-    <module>examples/replicated-map</module>
+    <module>examples/seats</module>
     <module>examples/orders</module>
     <module>examples/projection</module>
     <module>examples/shopping-cart</module>
@@ -39,7 +40,7 @@
 
   <properties>
     <!-- The public API, without subpackages. The profile "javadoc", .ci/api and ApiTest read this list. -->
-    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.management</api.packages>
+    <api.packages>io.tidemark.common:io.tidemark.storage:io.tidemark.client:io.tidemark.serialization:io.tidemark.cluster:io.tidemark.machine:io.tidemark.testkit:io.tidemark.projection:io.tidemark.entities:io.tidemark.recipes:io.tidemark.management</api.packages>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- For tests, which last seconds: the second compiler would take more time than it saves.
@@ -144,6 +145,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-entities</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-recipes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -122,6 +125,48 @@ class JavaClientTest {
       assertTrue(failure.getMessage().matches(".*'" + topic + "'.*no key.*"), failure::getMessage);
       assertEquals(0, producer.send(new ProducerRecord<>(topic, "key", "2")).get().offset());
     }
+  }
+
+  record Rename(String name) implements Command<String> {}
+
+  @Test
+  void a_consumer_reads_the_event_of_a_machine_as_json() {
+    MachineType<Rename, String> ships =
+        MachineType.<Rename, String>of("ship", "")
+            .onCommand(Rename.class, (name, it, effect) -> effect.persist(it).thenReply(now -> now))
+            .onEvent(Rename.class, (name, it) -> it.name())
+            .withPartitions(1);
+    Machines.get(KIT.node(1))
+        .init(ships)
+        .refFor("s1")
+        .ask(new Rename("Fram"))
+        .toCompletableFuture()
+        .join();
+
+    List<String> events = new ArrayList<>();
+    try (KafkaConsumer<String, String> consumer = consumer()) {
+      consumer.assign(List.of(new TopicPartition(ships.topic(), 0)));
+      consumer.seekToBeginning(consumer.assignment());
+      Awaitility.await("an event")
+          .pollInSameThread()
+          .dontCatchUncaughtExceptions()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> {
+                for (var record : consumer.poll(Duration.ofSeconds(1))) {
+                  for (var type : record.headers().headers("type")) {
+                    events.add(
+                        String.join(
+                            " ",
+                            record.key(),
+                            new String(type.value(), StandardCharsets.UTF_8),
+                            record.value()));
+                  }
+                }
+                return !events.isEmpty();
+              });
+    }
+    assertEquals(List.of("s1 Rename {\"name\":\"Fram\"}"), events);
   }
 
   @Test

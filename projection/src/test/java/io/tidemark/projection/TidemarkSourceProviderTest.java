@@ -25,6 +25,10 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -179,6 +183,34 @@ class TidemarkSourceProviderTest {
     ExecutionException thrown =
         assertThrows(ExecutionException.class, () -> readBehind(topic, offset, epoch));
     return assertInstanceOf(type, thrown.getCause());
+  }
+
+  record Deposit(long cents) implements Command<Long> {}
+
+  @Test
+  void a_projection_gets_the_events_of_a_machine() throws Exception {
+    MachineType<Deposit, Long> type =
+        MachineType.<Deposit, Long>of("account", 0L)
+            .onCommand(Deposit.class, (sum, deposit, to) -> to.persist(deposit).thenReply(it -> it))
+            .onEvent(Deposit.class, (sum, deposit) -> sum + deposit.cents())
+            .withPartitions(1);
+    MachineSet accounts = Machines.get(TIDEMARK.node(1)).init(type);
+    accounts.refFor("ada").ask(new Deposit(5));
+    await(accounts.refFor("ben").ask(new Deposit(7)));
+    var bytes = Deserializer.byteBuffer();
+
+    var records =
+        TidemarkSourceProvider.create(
+                ConsumerSettings.create(TIDEMARK.client(), bytes, bytes), first(type.topic()))
+            .source(() -> CompletableFuture.completedFuture(Optional.empty()));
+
+    assertEquals(
+        List.of(new Deposit(5), new Deposit(7)),
+        await(
+            await(records)
+                .mapConcat(it -> accounts.eventOf(it.value(), it.headers()).stream().toList())
+                .take(2)
+                .runWith(Sink.seq(), system)));
   }
 
   @Test

@@ -1,0 +1,170 @@
+package io.tidemark.recipes;
+
+import akka.Done;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.TimerScheduler;
+import akka.stream.Materializer;
+import io.tidemark.machine.MachineException;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.recipes.LockClaim.Phase;
+import io.tidemark.recipes.LockMachine.Acquire;
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a {@link LockClaim}, and shows its phase in a {@link FencedLock}. */
+final class ClaimActor {
+  sealed interface Message {}
+
+  private record Answered(long token) implements Message {}
+
+  private record Failed(Throwable cause) implements Message {}
+
+  private enum Notice implements Message {
+    DUE,
+    SEEN_FIRST,
+    RELEASE
+  }
+
+  /**
+   * @param renewal the interval between two commands
+   */
+  record Setup(MachineRef machine, Acquire acquire, Duration renewal, FencedLock lock) {}
+
+  private final ActorContext<Message> context;
+  private final TimerScheduler<Message> timers;
+  private final Setup setup;
+  private final FencedLock lock;
+  private final LockClaim claim;
+
+  /** The application's callbacks run on it, so that they cannot delay a renewal. */
+  private final Executor callbacks;
+
+  private @Nullable Materializer watching;
+  private @Nullable Throwable rejection;
+
+  private ClaimActor(ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
+    this.context = context;
+    this.timers = timers;
+    this.setup = setup;
+    this.lock = setup.lock();
+    this.claim = new LockClaim(setup.acquire(), setup.renewal().toNanos());
+    this.callbacks = context.getSystem().executionContext();
+  }
+
+  static Behavior<Message> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new ClaimActor(context, timers, setup).start()));
+  }
+
+  private Behavior<Message> start() {
+    ActorRef<Message> self = context.getSelf();
+    lock.releaseWanted.thenRun(() -> self.tell(Notice.RELEASE));
+    self.tell(Notice.DUE);
+    return Behaviors.receive(Message.class)
+        .onMessage(Answered.class, it -> after(() -> answered(it.token())))
+        .onMessage(Failed.class, it -> after(() -> failed(it.cause())))
+        .onMessageEquals(Notice.DUE, () -> after(() -> {}))
+        .onMessageEquals(Notice.SEEN_FIRST, () -> after(claim::seenFirst))
+        .onMessageEquals(Notice.RELEASE, () -> after(claim::end))
+        .onSignal(PostStop.class, signal -> stopped())
+        .build();
+  }
+
+  private void answered(long token) {
+    claim.answered(token, lock.now());
+    if (claim.phase() == Phase.WAITING && watching == null) {
+      ActorRef<Message> self = context.getSelf();
+      String id = setup.acquire().claim();
+      // If the watch fails, the next renewal finds the grant.
+      watching = Materializer.createMaterializer(context);
+      setup
+          .machine()
+          .watch(new LockMachine.GetHead())
+          .filter(head -> head.claim().equals(id))
+          .take(1)
+          .runForeach(head -> self.tell(Notice.SEEN_FIRST), watching);
+    }
+  }
+
+  private void failed(Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    boolean passes =
+        cause instanceof MachineException it && (it.isOutcomeUnknown() || it.error().isRetriable());
+    if (claim.phase() == Phase.HELD || (passes && setup.acquire().waits())) {
+      claim.failed(lock.now());
+    } else {
+      rejection = cause;
+      claim.end();
+    }
+  }
+
+  private Behavior<Message> after(Runnable input) {
+    input.run();
+    claim
+        .poll(lock.now())
+        .ifPresent(
+            acquire ->
+                context.pipeToSelf(
+                    setup.machine().ask(acquire),
+                    (token, failure) ->
+                        failure == null ? new Answered(token) : new Failed(failure)));
+    if (claim.phase() == Phase.ENDED) {
+      return Behaviors.stopped();
+    }
+    if (claim.phase() == Phase.HELD) {
+      long token = claim.token();
+      lock.token = token;
+      lock.heldUntil = claim.heldUntil();
+      callbacks.execute(() -> lock.granted.complete(token));
+    }
+    if (claim.nextAt() != LockClaim.NEVER) {
+      timers.startSingleTimer(
+          Notice.DUE, Duration.ofNanos(Math.max(1, claim.nextAt() - lock.now())));
+    }
+    return Behaviors.same();
+  }
+
+  /**
+   * The release follows each command of this claim, because one caller's commands keep their order.
+   */
+  private Behavior<Message> stopped() {
+    lock.heldUntil = 0;
+    long token = claim.token();
+    Throwable cause =
+        rejection != null
+            ? rejection
+            : new CancellationException(lock + " ended before it was granted");
+    callbacks.execute(
+        () -> {
+          if (token == LockMachine.NO_TOKEN) {
+            lock.granted.completeExceptionally(cause);
+          } else {
+            lock.granted.complete(token);
+          }
+        });
+    callbacks.execute(() -> lock.ended.complete(Done.done()));
+    setup
+        .machine()
+        .ask(new LockMachine.Release(setup.acquire().claim()))
+        .whenCompleteAsync(
+            (wasQueued, failure) -> {
+              if (failure == null) {
+                lock.released.complete(Done.done());
+              } else {
+                lock.released.completeExceptionally(failure);
+              }
+            },
+            callbacks);
+    return Behaviors.same();
+  }
+}

@@ -1,0 +1,82 @@
+package io.tidemark.recipes;
+
+import akka.Done;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One claim to a lock. It waits, holds the lock, and ends; it never holds the lock a second time.
+ * It renews itself until it is released. Thread-safe. Its stages complete on a thread of the actor
+ * system's default dispatcher.
+ *
+ * <p>A holder can pause between {@link #isHeld} and its next step, and lose the lock meanwhile. So
+ * send the fencing token with each write, and let the resource reject a token below the highest one
+ * that it has seen.
+ */
+public final class FencedLock {
+  private final String name;
+  private final long origin = System.nanoTime();
+
+  final CompletableFuture<Long> granted = new CompletableFuture<>();
+  final CompletableFuture<Done> ended = new CompletableFuture<>();
+  final CompletableFuture<Done> releaseWanted = new CompletableFuture<>();
+  final CompletableFuture<Done> released = new CompletableFuture<>();
+  volatile long heldUntil;
+  volatile long token;
+
+  FencedLock(String name) {
+    this.name = name;
+  }
+
+  /**
+   * Completes with the fencing token when this claim gets the lock. It waits through outages. It
+   * fails with a {@link CancellationException} as its cause if the claim ends first, and with a
+   * {@link io.tidemark.machine.MachineException} if the lock rejects the claim.
+   */
+  public CompletionStage<Long> granted() {
+    return granted.copy();
+  }
+
+  /**
+   * The fencing token. It is positive, and higher than that of each earlier holder of this lock.
+   *
+   * @throws IllegalStateException when the lock was never granted to this claim
+   */
+  public long token() {
+    if (token == LockMachine.NO_TOKEN) {
+      throw new IllegalStateException(this + " has no token; wait for granted()");
+    }
+    return token;
+  }
+
+  /** Returns true if no other claim can hold the lock now. It reads only the local clock. */
+  public boolean isHeld() {
+    return !releaseWanted.isDone() && now() < heldUntil;
+  }
+
+  /** Completes when the claim has ended: it was released, rejected, or not renewed in time. */
+  public CompletionStage<Done> ended() {
+    return ended.copy();
+  }
+
+  /**
+   * Releases the lock, or the place in its queue. {@link #isHeld} is false immediately. You can
+   * call it again, and after the claim has ended.
+   *
+   * @return completes when others can get the lock. If it fails, the claim expires by itself
+   */
+  public CompletionStage<Done> release() {
+    releaseWanted.complete(Done.done());
+    return released.copy();
+  }
+
+  long now() {
+    return System.nanoTime() - origin;
+  }
+
+  @Override
+  public String toString() {
+    return "the claim to lock '" + name + "'";
+  }
+}

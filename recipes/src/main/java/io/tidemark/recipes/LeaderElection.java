@@ -1,0 +1,181 @@
+package io.tidemark.recipes;
+
+import akka.Done;
+import akka.actor.Cancellable;
+import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs an actor on the one candidate that holds a lock. {@link Locks#holder} and {@link
+ * Locks#watch} show the leader under the election's name.
+ *
+ * <p>The actor is stopped when the lock is lost. It may still finish its current message then, so
+ * it should use the lock's token. If it stops by itself, the next candidate leads. In both cases,
+ * this node becomes a candidate again after a second. An orderly shutdown hands over immediately.
+ */
+public final class LeaderElection {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderElection.class);
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private enum Message {
+    CAMPAIGN,
+    GRANTED,
+    TERM_ENDED,
+    LEADER_STOPPED,
+    RESIGN
+  }
+
+  private final Locks locks;
+  private final String name;
+  private final Duration timeToLive;
+  private final Function<FencedLock, Behavior<?>> leader;
+  private final CompletableFuture<Done> resigning = new CompletableFuture<>();
+  private final CompletableFuture<Done> resigned = new CompletableFuture<>();
+
+  private LeaderElection(
+      Locks locks, String name, Duration timeToLive, Function<FencedLock, Behavior<?>> leader) {
+    this.locks = locks;
+    this.name = name;
+    this.timeToLive = timeToLive;
+    this.leader = Objects.requireNonNull(leader, "leader");
+  }
+
+  /**
+   * Makes this actor system a candidate.
+   *
+   * @param timeToLive see {@link Locks#acquire}
+   * @param leader creates the actor for each term
+   */
+  public static LeaderElection start(
+      Locks locks, String name, Duration timeToLive, Function<FencedLock, Behavior<?>> leader) {
+    locks.check(name, timeToLive);
+    LeaderElection election = new LeaderElection(locks, name, timeToLive, leader);
+    Cancellable atShutdown =
+        CoordinatedShutdown.get(locks.system)
+            .addCancellableTask(
+                CoordinatedShutdown.PhaseServiceRequestsDone(),
+                "tidemark-resign",
+                election::resign);
+    election.resigned.thenRun(atShutdown::cancel);
+    locks
+        .spawner
+        .spawn(Behaviors.setup(election::candidate))
+        .exceptionally(
+            failure -> {
+              election.resigned.complete(Done.done());
+              return null;
+            });
+    return election;
+  }
+
+  /**
+   * Leaves the election for good. Completes when the actor has stopped and the lock is released.
+   */
+  public CompletionStage<Done> resign() {
+    resigning.complete(Done.done());
+    return resigned.copy();
+  }
+
+  private Behavior<Message> candidate(ActorContext<Message> context) {
+    ActorRef<Message> self = context.getSelf();
+    resigning.thenRun(() -> self.tell(Message.RESIGN));
+    return waiting(context);
+  }
+
+  /** Each claim sends exactly one TERM_ENDED, and the next claim begins only after it. */
+  private Behavior<Message> waiting(ActorContext<Message> context) {
+    ActorRef<Message> self = context.getSelf();
+    FencedLock lock = locks.acquire(name, timeToLive);
+    lock.granted()
+        .whenComplete(
+            (token, failure) -> {
+              if (failure == null) {
+                self.tell(Message.GRANTED);
+              } else if (!(failure.getCause() instanceof CancellationException)) {
+                LOG.warn("Cannot join election '{}'; retrying: {}", name, failure.getMessage());
+              }
+              lock.ended().thenRun(() -> self.tell(Message.TERM_ENDED));
+            });
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(
+            Message.GRANTED, () -> lock.isHeld() ? leading(context, lock) : Behaviors.same())
+        .onMessageEquals(Message.TERM_ENDED, () -> between(context, lock))
+        .onMessageEquals(Message.RESIGN, () -> release(lock))
+        .onSignal(PostStop.class, signal -> stopped(lock))
+        .build();
+  }
+
+  private Behavior<Message> leading(ActorContext<Message> context, FencedLock lock) {
+    LOG.info("This node leads election '{}' with token {}", name, lock.token());
+    ActorRef<Object> child =
+        context.spawnAnonymous(Behaviors.setup(own -> leader.apply(lock).unsafeCast()));
+    context.watchWith(child, Message.LEADER_STOPPED);
+    return running(context, lock, child, false);
+  }
+
+  /** The lock is released only after the actor has stopped. */
+  private Behavior<Message> running(
+      ActorContext<Message> context, FencedLock lock, ActorRef<Object> child, boolean lost) {
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(
+            Message.TERM_ENDED,
+            () -> {
+              LOG.warn("Lost the lock of election '{}'; stopping the leader's actor", name);
+              context.stop(child);
+              return running(context, lock, child, true);
+            })
+        .onMessageEquals(
+            Message.RESIGN,
+            () -> {
+              context.stop(child);
+              return Behaviors.same();
+            })
+        .onMessageEquals(
+            Message.LEADER_STOPPED, () -> lost ? between(context, lock) : releasing(context, lock))
+        .onSignal(PostStop.class, signal -> stopped(lock))
+        .build();
+  }
+
+  private Behavior<Message> releasing(ActorContext<Message> context, FencedLock lock) {
+    lock.release();
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(Message.TERM_ENDED, () -> between(context, lock))
+        .onMessageEquals(Message.RESIGN, Behaviors::same)
+        .onSignal(PostStop.class, signal -> stopped(lock))
+        .build();
+  }
+
+  private Behavior<Message> between(ActorContext<Message> context, FencedLock last) {
+    context.scheduleOnce(PAUSE, context.getSelf(), Message.CAMPAIGN);
+    if (resigning.isDone()) {
+      context.getSelf().tell(Message.RESIGN);
+    }
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(Message.CAMPAIGN, () -> waiting(context))
+        .onMessageEquals(Message.RESIGN, Behaviors::stopped)
+        .onSignal(PostStop.class, signal -> stopped(last))
+        .build();
+  }
+
+  private static Behavior<Message> release(FencedLock lock) {
+    lock.release();
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> stopped(FencedLock lock) {
+    lock.release().whenComplete((done, failure) -> resigned.complete(Done.done()));
+    return Behaviors.same();
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.recipes;
+
+import static io.tidemark.recipes.LockMachine.NO_TOKEN;
+
+import io.tidemark.recipes.LockMachine.Acquire;
+import java.util.Optional;
+
+/**
+ * One caller's claim to a lock, as a lease (Gray and Cheriton, 1989). A pure core. Times are
+ * monotonic nanoseconds, and not negative.
+ *
+ * <p>Phases: waiting → held → ended, or waiting → ended.
+ *
+ * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} has granted the lock to no other
+ * claim. This requires that the speeds of the clocks differ by less than a tenth.
+ */
+class LockClaim {
+  static final long NEVER = Long.MAX_VALUE;
+
+  private static final long RETRY_NANOS = 100_000_000;
+
+  /** The holder stops earlier than the lock's timer fires, by this fraction of the time. */
+  private static final int MARGIN = 10;
+
+  enum Phase {
+    WAITING,
+    HELD,
+    ENDED
+  }
+
+  private final Acquire first;
+  private final long renewNanos;
+  private Phase phase = Phase.WAITING;
+  private long token = NO_TOKEN;
+  private long heldUntil;
+  private long dueAt;
+
+  /** When the outstanding command was sent. There is at most one. */
+  private long sentAt = NEVER;
+
+  LockClaim(Acquire first, long renewNanos) {
+    this.first = first;
+    this.renewNanos = renewNanos;
+  }
+
+  /** Returns the command to send now, if any. Call it after each input, and at {@link #nextAt}. */
+  Optional<Acquire> poll(long now) {
+    expire(now);
+    if (phase == Phase.ENDED || sentAt != NEVER || now < dueAt) {
+      return Optional.empty();
+    }
+    sentAt = now;
+    dueAt = now + renewNanos;
+    return Optional.of(
+        phase == Phase.WAITING ? first : new Acquire(first.claim(), first.timeToLiveMs(), false));
+  }
+
+  /** Handles the reply to the outstanding command. */
+  void answered(long replied, long now) {
+    long timeToLive = first.timeToLiveMs() * 1_000_000;
+    long until = start(sentAt, now) + timeToLive - timeToLive / MARGIN;
+    sentAt = NEVER;
+    expire(now);
+    if (phase == Phase.ENDED) {
+      return;
+    }
+    if (replied != NO_TOKEN && now < until && (phase == Phase.WAITING || replied == token)) {
+      phase = Phase.HELD;
+      token = replied;
+      heldUntil = until;
+    } else if (phase == Phase.HELD || !first.waits()) {
+      end();
+    }
+  }
+
+  /** The time counts from the sending, because the machine may have run the command immediately. */
+  long start(long sent, long answered) {
+    return sent;
+  }
+
+  /** The outstanding command has failed, and another attempt may succeed. */
+  void failed(long now) {
+    sentAt = NEVER;
+    dueAt = now + RETRY_NANOS;
+  }
+
+  /**
+   * A watch has shown this claim as the first. That news may be old, so the claim renews itself
+   * before it believes it.
+   */
+  void seenFirst() {
+    if (phase == Phase.WAITING) {
+      dueAt = 0;
+    }
+  }
+
+  /** Ends the claim for good. Afterwards, the caller sends a release. */
+  void end() {
+    phase = Phase.ENDED;
+    heldUntil = 0;
+  }
+
+  private void expire(long now) {
+    if (phase == Phase.HELD && now >= heldUntil) {
+      end();
+    }
+  }
+
+  long nextAt() {
+    long sendAt = sentAt == NEVER && phase != Phase.ENDED ? dueAt : NEVER;
+    return phase == Phase.HELD ? Math.min(sendAt, heldUntil) : sendAt;
+  }
+
+  Phase phase() {
+    return phase;
+  }
+
+  long token() {
+    return token;
+  }
+
+  /** 0 unless the lock is held. */
+  long heldUntil() {
+    return heldUntil;
+  }
+}

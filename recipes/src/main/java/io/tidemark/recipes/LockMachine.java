@@ -1,0 +1,108 @@
+package io.tidemark.recipes;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Query;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * One lock: a queue of claims, of which the first holds it. Each claim has a timer that removes it,
+ * and each renewal restarts that timer. So a dead waiter leaves the queue as a dead holder does.
+ *
+ * <p>Invariant: a claim that got a token stays first for its time to live, counted from when its
+ * command ran, unless it is released. The token is the log offset of the grant, so tokens rise.
+ */
+final class LockMachine {
+  static final long NO_TOKEN = 0;
+  static final int MAX_CLAIMS = 1_000;
+
+  record Queue(List<String> claims, long token) {
+    static final Queue FREE = new Queue(List.of(), NO_TOKEN);
+
+    Head head() {
+      return new Head(claims.isEmpty() ? "" : claims.get(0), token);
+    }
+
+    long tokenOf(String claim) {
+      return head().claim().equals(claim) ? token : NO_TOKEN;
+    }
+
+    Queue with(List<String> others, long offset) {
+      if (others.isEmpty()) {
+        return FREE;
+      }
+      return new Queue(others, others.get(0).equals(head().claim()) ? token : offset);
+    }
+  }
+
+  /** The claim is empty when the lock is free. */
+  record Head(String claim, long token) {}
+
+  /**
+   * Adds or renews a claim, and replies with its token.
+   *
+   * @param waits whether a new claim joins the queue behind a holder
+   */
+  record Acquire(String claim, long timeToLiveMs, boolean waits) implements Command<Long> {}
+
+  record Release(String claim) implements Command<Boolean> {}
+
+  record GetHead() implements Query<Head> {}
+
+  sealed interface Event {}
+
+  record Joined(String claim, long offset) implements Event {}
+
+  record Left(String claim, long offset) implements Event {}
+
+  static final MachineType<Event, Queue> TYPE =
+      MachineType.<Event, Queue>of("locks", Queue.FREE)
+          .onCommand(Acquire.class, LockMachine::acquire)
+          .onCommand(Release.class, LockMachine::release)
+          .onQuery(GetHead.class, (queue, get) -> queue.head())
+          .onEvent(
+              Joined.class,
+              (queue, joined) ->
+                  queue.with(
+                      Stream.concat(queue.claims().stream(), Stream.of(joined.claim())).toList(),
+                      joined.offset()))
+          .onEvent(
+              Left.class,
+              (queue, left) ->
+                  queue.with(
+                      queue.claims().stream().filter(it -> !it.equals(left.claim())).toList(),
+                      left.offset()));
+
+  private LockMachine() {}
+
+  private static Effect<Event, Queue, Long> acquire(
+      Queue queue, Acquire acquire, Effects<Event, Queue> effect) {
+    String claim = acquire.claim();
+    boolean renews = queue.claims().contains(claim);
+    if (!renews && !queue.claims().isEmpty() && !acquire.waits()) {
+      return effect.reply(NO_TOKEN);
+    }
+    if (!renews && queue.claims().size() == MAX_CLAIMS) {
+      throw new IllegalStateException(
+          "the lock already has %d claims; try again later".formatted(MAX_CLAIMS));
+    }
+    return (renews ? effect.none() : effect.persist(new Joined(claim, effect.offset())))
+        .startTimer(claim, new Release(claim), Duration.ofMillis(acquire.timeToLiveMs()))
+        .thenReply(after -> after.tokenOf(claim));
+  }
+
+  private static Effect<Event, Queue, Boolean> release(
+      Queue queue, Release release, Effects<Event, Queue> effect) {
+    if (!queue.claims().contains(release.claim())) {
+      return effect.reply(false);
+    }
+    return effect
+        .persist(new Left(release.claim(), effect.offset()))
+        .cancelTimer(release.claim())
+        .thenReply(after -> true);
+  }
+}

@@ -1,0 +1,135 @@
+package io.tidemark.recipes;
+
+import akka.Done;
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.Spawner;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineSet;
+import io.tidemark.machine.Machines;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Named locks for the whole cluster, with fencing tokens. Waiters get a lock in the order of their
+ * arrival, and each lock takes 1,000 claims. Locks are not reentrant. Their topic is {@code
+ * __machines.locks}. Thread-safe.
+ */
+public final class Locks implements Extension {
+  private static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);
+  private static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(1);
+  private static final int RENEWALS = 4;
+
+  private static final ExtensionId<Locks> ID =
+      new ExtensionId<>() {
+        @Override
+        public Locks createExtension(ActorSystem<?> system) {
+          return new Locks(system, Machines.get(system));
+        }
+      };
+
+  final ActorSystem<?> system;
+  final Machines machines;
+  final Spawner spawner;
+  private final MachineSet locks;
+
+  private Locks(ActorSystem<?> system, Machines machines) {
+    this.system = system;
+    this.machines = machines;
+    this.locks = machines.init(LockMachine.TYPE);
+    this.spawner = new Spawner(system, "tidemark-locks-" + UUID.randomUUID());
+  }
+
+  /** The locks of a node. Call it on each node at its start, because the nodes run the locks. */
+  public static Locks get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /**
+   * The locks for a caller outside of the cluster. Create them once.
+   *
+   * @param machines from {@link Machines#connect}
+   */
+  public static Locks of(ActorSystem<?> system, Machines machines) {
+    return new Locks(system, machines);
+  }
+
+  /**
+   * Joins the lock's queue, and returns immediately. Wait for {@link FencedLock#granted}, and call
+   * {@link FencedLock#release} in any case.
+   *
+   * @param timeToLive from 100 ms to a day. If the holder dies, others wait this long. If no
+   *     renewal succeeds for nine tenths of it, the holder loses the lock
+   */
+  public FencedLock acquire(String name, Duration timeToLive) {
+    return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true);
+  }
+
+  /** Like {@link #acquire}, but returns nothing if another claim has the lock. */
+  public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
+    return outcome(claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false));
+  }
+
+  static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {
+    return lock.granted()
+        .thenApply(token -> Optional.of(lock))
+        .exceptionallyCompose(
+            failure ->
+                failure.getCause() instanceof CancellationException
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Reads the lock's holder linearizably. It returns a dead holder until its time has passed. */
+  public CompletionStage<Optional<LockHolder>> holder(String name) {
+    return locks.refFor(name).ask(new LockMachine.GetHead()).thenApply(Locks::holderOf);
+  }
+
+  /** Emits the lock's holder, and then its changes. It may skip holders. */
+  public Source<Optional<LockHolder>, NotUsed> watch(String name) {
+    return locks.refFor(name).watch(new LockMachine.GetHead()).map(Locks::holderOf);
+  }
+
+  private static Optional<LockHolder> holderOf(LockMachine.Head head) {
+    return head.token() == LockMachine.NO_TOKEN
+        ? Optional.empty()
+        : Optional.of(new LockHolder(head.claim().split(" ", 2)[0], head.token()));
+  }
+
+  /** Each claim has a new ID. So a restarted node never takes over the lock of its last process. */
+  FencedLock claim(String name, Duration timeToLive, Duration renewal, boolean waits) {
+    check(name, timeToLive);
+    MachineRef machine = locks.refFor(name);
+    String id = system.address() + " " + UUID.randomUUID();
+    FencedLock lock = new FencedLock(name);
+    var acquire = new LockMachine.Acquire(id, timeToLive.toMillis(), waits);
+    spawner
+        .spawn(ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock)))
+        .whenComplete(
+            (actor, failure) -> {
+              if (failure != null) {
+                lock.granted.completeExceptionally(failure);
+                lock.ended.complete(Done.done());
+                lock.released.complete(Done.done());
+              }
+            });
+    return lock;
+  }
+
+  /** Rejects bad arguments on the caller's thread. */
+  void check(String name, Duration timeToLive) {
+    locks.refFor(name);
+    if (timeToLive.compareTo(MIN_TIME_TO_LIVE) < 0 || timeToLive.compareTo(MAX_TIME_TO_LIVE) > 0) {
+      throw new IllegalArgumentException(
+          "lock '%s' has the time to live %s; allowed: 100 ms to a day"
+              .formatted(name, timeToLive));
+    }
+  }
+}

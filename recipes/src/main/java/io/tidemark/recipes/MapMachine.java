@@ -1,0 +1,72 @@
+package io.tidemark.recipes;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Query;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** One key of a map. Its revision is the log offset of its last write. */
+final class MapMachine {
+  /** The revision of a key without a value, and the reply to a write whose condition is false. */
+  static final long ABSENT = 0;
+
+  /** As an expected revision, it matches each one. */
+  static final long ANY = -1;
+
+  /**
+   * @param value in Base64
+   */
+  record Stored(String value, long revision) {
+    static final Stored NONE = new Stored("", ABSENT);
+
+    boolean matches(long expected) {
+      return expected == ANY || expected == revision;
+    }
+  }
+
+  /** Replies with the new revision. */
+  record Put(String value, long expected) implements Command<Long> {}
+
+  record Remove(long expected) implements Command<Boolean> {}
+
+  record Get() implements Query<Stored> {}
+
+  sealed interface Event {}
+
+  record Written(String value, long revision) implements Event {}
+
+  record Removed() implements Event {}
+
+  private static final Map<String, MachineType<Event, Stored>> TYPES = new ConcurrentHashMap<>();
+
+  private MapMachine() {}
+
+  /** A node starts each name with one type only, and an application may open a map again. */
+  static MachineType<Event, Stored> type(String map, int partitions) {
+    return TYPES.computeIfAbsent(
+        partitions + " " + map, key -> create(map).withPartitions(partitions));
+  }
+
+  private static MachineType<Event, Stored> create(String map) {
+    return MachineType.<Event, Stored>of("map." + map, Stored.NONE)
+        .onCommand(
+            Put.class,
+            (stored, put, effect) ->
+                stored.matches(put.expected())
+                    ? effect
+                        .persist(new Written(put.value(), effect.offset()))
+                        .thenReply(Stored::revision)
+                    : effect.reply(ABSENT))
+        .onCommand(
+            Remove.class,
+            (stored, remove, effect) ->
+                stored.revision() != ABSENT && stored.matches(remove.expected())
+                    ? effect.persist(new Removed()).thenReply(after -> true)
+                    : effect.reply(false))
+        .onQuery(Get.class, (stored, get) -> stored)
+        .onEvent(
+            Written.class, (stored, written) -> new Stored(written.value(), written.revision()))
+        .onEvent(Removed.class, (stored, removed) -> Stored.NONE);
+  }
+}

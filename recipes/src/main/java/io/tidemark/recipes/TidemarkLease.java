@@ -1,0 +1,129 @@
+package io.tidemark.recipes;
+
+import akka.actor.ExtendedActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import akka.coordination.lease.LeaseSettings;
+import akka.coordination.lease.LeaseTimeoutException;
+import akka.coordination.lease.TimeoutSettings;
+import akka.coordination.lease.javadsl.Lease;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Akka's lease on a lock of {@link Locks}, for cluster singletons and shards. Name it in their
+ * settings: {@code use-lease = "tidemark.lease"}. Each node must call {@link Locks#get}.
+ */
+public final class TidemarkLease extends Lease {
+  private final LeaseSettings settings;
+  private final TimeoutSettings times;
+  private final Locks locks;
+
+  /** The last claim, which may have ended. Null after a release. */
+  private @Nullable FencedLock claim;
+
+  private Consumer<Optional<Throwable>> onLost = cause -> {};
+
+  /** Akka calls it. */
+  public TidemarkLease(LeaseSettings settings, ExtendedActorSystem system) {
+    this.settings = settings;
+    this.times = settings.timeoutSettings();
+    this.locks = Locks.get(Adapter.toTyped(system));
+    locks.check(settings.leaseName(), times.getHeartbeatTimeout());
+  }
+
+  @Override
+  public LeaseSettings getSettings() {
+    return settings;
+  }
+
+  @Override
+  public CompletionStage<Boolean> acquire() {
+    return acquire(cause -> {});
+  }
+
+  @Override
+  public synchronized CompletionStage<Boolean> acquire(Consumer<Optional<Throwable>> onLost) {
+    this.onLost = onLost;
+    FencedLock last = claim;
+    if (last != null && (last.isHeld() || !last.granted.isDone())) {
+      return limited(Locks.outcome(last).thenApply(Optional::isPresent), "acquire");
+    }
+    if (last != null) {
+      last.release();
+    }
+    FencedLock lock =
+        locks.claim(
+            settings.leaseName(), times.getHeartbeatTimeout(), times.getHeartbeatInterval(), false);
+    claim = lock;
+    CompletionStage<Boolean> result =
+        limited(Locks.outcome(lock).thenApply(Optional::isPresent), "acquire");
+    result.whenComplete(
+        (acquired, failure) -> {
+          if (failure == null && acquired) {
+            lock.ended().thenRun(() -> lost(lock));
+          } else {
+            // A late grant would be renewed, although its caller does not know of it.
+            forget(lock);
+          }
+        });
+    return result;
+  }
+
+  private synchronized void forget(FencedLock lock) {
+    lock.release();
+    if (claim == lock) {
+      claim = null;
+    }
+  }
+
+  private void lost(FencedLock lock) {
+    Consumer<Optional<Throwable>> callback;
+    synchronized (this) {
+      if (claim != lock) {
+        return;
+      }
+      claim = null;
+      callback = onLost;
+    }
+    callback.accept(
+        Optional.of(
+            new LeaseTimeoutException(
+                "lease '%s' was not renewed within its heartbeat-timeout of %d ms"
+                    .formatted(settings.leaseName(), times.getHeartbeatTimeout().toMillis()))));
+  }
+
+  @Override
+  public synchronized CompletionStage<Boolean> release() {
+    FencedLock last = claim;
+    claim = null;
+    return last == null
+        ? CompletableFuture.completedFuture(true)
+        : limited(last.release().thenApply(done -> true), "release");
+  }
+
+  /** Reads only the local clock. */
+  @Override
+  public synchronized boolean checkLease() {
+    return claim != null && claim.isHeld();
+  }
+
+  private CompletionStage<Boolean> limited(CompletionStage<Boolean> result, String operation) {
+    long millis = times.getOperationTimeout().toMillis();
+    return result
+        .toCompletableFuture()
+        .orTimeout(millis, TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    failure instanceof TimeoutException
+                        ? new LeaseTimeoutException(
+                            "cannot %s lease '%s' within its lease-operation-timeout of %d ms"
+                                .formatted(operation, settings.leaseName(), millis))
+                        : failure));
+  }
+}

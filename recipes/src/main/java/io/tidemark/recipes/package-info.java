@@ -1,0 +1,9 @@
+/**
+ * Replicated state machines that are ready to use: {@link io.tidemark.recipes.ReplicatedMap},
+ * {@link io.tidemark.recipes.Locks}, and on these {@link io.tidemark.recipes.LeaderElection},
+ * {@link io.tidemark.recipes.ScheduledJob} and {@link io.tidemark.recipes.TidemarkLease}.
+ */
+@NullMarked
+package io.tidemark.recipes;
+
+import org.jspecify.annotations.NullMarked;
