@@ -16,6 +16,7 @@
     <module>kafka</module>
     <module>jraft</module>
     <module>ratis</module>
+    <module>etcd</module>
   </modules>
 
   <properties>

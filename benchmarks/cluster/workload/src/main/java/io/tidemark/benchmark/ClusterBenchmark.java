@@ -28,10 +28,6 @@ public final class ClusterBenchmark implements Callable<Integer> {
   private static final String TIDEMARK = "tidemark";
   private static final String COMMITTABLE = "tidemark-committable";
   private static final String KAFKA_COMMITTING = "kafka-committing";
-  private static final List<String> PEERS = List.of("kafka", "jraft", "ratis");
-
-  /** The Raft libraries have no consumers and no transactions. */
-  private static final List<String> READERS = List.of("kafka");
 
   @Mixin private Plan plan;
 
@@ -42,7 +38,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
       names = "--against",
       split = ",",
       description =
-          "Some of kafka, jraft and ratis; default: all. For read: kafka (default), kafka-committing")
+          "Some of kafka, jraft, ratis and etcd; default: all that can run the workload. For read"
+              + " also kafka-committing")
   private List<String> against;
 
   @Option(names = "--peers-only", description = "Leaves Tidemark itself out")
@@ -87,7 +84,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
   public Integer call() throws Exception {
     plan.check();
     boolean reads = plan.workload == Plan.Workload.READ;
-    List<String> peers = reads || plan.workload == Plan.Workload.TRANSACTIONS ? READERS : PEERS;
+    List<String> peers = plan.workload.peers();
     List<String> contestants = new ArrayList<>(against == null ? peers : against);
     List<String> allowed = reads ? List.of("kafka", KAFKA_COMMITTING) : peers;
     for (String peer : contestants) {
@@ -149,8 +146,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
     if (!plan.turns) {
       running.remove(command).awaitEnd();
     }
-    // The other contestants count each commit as one record.
-    return Measurement.parse(json.replace("commitsPerSecond", "recordsPerSecond"))
+    // The other contestants count each commit, command or query as one record.
+    return Measurement.parse(
+            json.replaceAll("(commits|commands|queries)PerSecond", "recordsPerSecond"))
         .with("contestant", contestant)
         .with("flush", plan.flush.toString())
         .with("workload", plan.workload.toString());
@@ -181,16 +179,21 @@ public final class ClusterBenchmark implements Callable<Integer> {
             List.of(
                 home().resolve("bin/tidemark").toString(),
                 "bench",
-                plan.workload.toString(),
+                plan.workload.callsMachine() ? "machines" : plan.workload.toString(),
                 "--size=" + plan.size,
                 "--partitions=" + plan.partitions,
                 "--flush=" + (plan.flush == Plan.Flush.OS ? "os" : "each-commit"),
                 "--seconds=" + plan.seconds,
                 "--warmup=" + plan.warmUp,
-                "--batch=" + Plan.BATCH_BYTES,
                 "--runs=1",
                 "--directory=" + plan.directory,
                 "--json"));
+    if (plan.workload.callsMachine()) {
+      command.addAll(
+          List.of("--calls=" + plan.workload, "--in-flight=" + plan.inFlight, "--callers=0"));
+      return command;
+    }
+    command.add("--batch=" + Plan.BATCH_BYTES);
     if (plan.workload == Plan.Workload.LATENCY) {
       command.add("--rate=" + plan.rate);
       // As the others: each record is a request.

@@ -54,7 +54,8 @@ final class Load {
       throw new IllegalStateException(
           "nothing was acknowledged within the %d s measured".formatted(plan.seconds));
     }
-    long lost = load.acknowledged.sum() * peer.recordsInRequest() - peer.stored();
+    long written = plan.workload.queriesMachine() ? 0 : load.acknowledged.sum();
+    long lost = written * peer.recordsInRequest() - peer.stored();
     return Measurement.of(
         contestant, plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
   }

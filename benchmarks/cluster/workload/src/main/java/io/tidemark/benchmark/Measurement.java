@@ -35,6 +35,8 @@ record Measurement(Map<String, Object> fields) {
     fields.put("acks", "all");
     if (plan.workload == Plan.Workload.LATENCY) {
       fields.put("rate", plan.rate);
+    } else if (plan.workload.callsMachine()) {
+      fields.put("inFlight", plan.inFlight);
     }
     fields.put("seconds", plan.seconds);
     fields.put("recordsPerSecond", records / plan.seconds);
@@ -111,6 +113,10 @@ record Measurement(Map<String, Object> fields) {
   /** A field that every measurement of its workload has. */
   double number(String name) {
     return require(name, Number.class).doubleValue();
+  }
+
+  double number(String name, double otherwise) {
+    return fields.containsKey(name) ? number(name) : otherwise;
   }
 
   private <T> T require(String name, Class<T> type) {

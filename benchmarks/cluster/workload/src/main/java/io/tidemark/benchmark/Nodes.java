@@ -82,6 +82,11 @@ public final class Nodes implements AutoCloseable {
                 System.getProperty("java.class.path"),
                 main.getName()));
     command.addAll(arguments);
+    start(node, command);
+  }
+
+  /** Starts any program as a node. */
+  public synchronized void start(int node, List<String> command) throws IOException {
     ProcessBuilder launch =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log(node).toFile());
     launches.add(launch);

@@ -16,7 +16,34 @@ public final class Plan {
     /** A backlog is written, and one consumer reads it again and again. */
     READ,
     /** One transaction after the other, each with a record for every partition. */
-    TRANSACTIONS;
+    TRANSACTIONS,
+    /** Each command adds 1 to a replicated counter, and returns the sum. */
+    COMMANDS,
+    /** Linearizable reads of these counters. */
+    QUERIES,
+    /** Each command writes a value into a replicated map. */
+    PUTS,
+    /** Linearizable reads of that map. */
+    GETS;
+
+    /** Whether it calls a state machine, with a fixed number of calls in flight. */
+    public boolean callsMachine() {
+      return this == COMMANDS || this == PUTS || queriesMachine();
+    }
+
+    public boolean queriesMachine() {
+      return this == QUERIES || this == GETS;
+    }
+
+    /** The contestants that can run it. */
+    List<String> peers() {
+      return switch (this) {
+        case THROUGHPUT, LATENCY -> List.of("kafka", "jraft", "ratis");
+        case READ, TRANSACTIONS -> List.of("kafka");
+        case COMMANDS, QUERIES -> List.of("jraft");
+        case PUTS, GETS -> List.of("etcd");
+      };
+    }
 
     @Override
     public String toString() {
@@ -35,7 +62,7 @@ public final class Plan {
 
     private final String name;
 
-    public Flush(String name) {
+    Flush(String name) {
       this.name = name;
     }
 
@@ -49,6 +76,9 @@ public final class Plan {
 
   /** Of contestants whose producer gathers: what both are quickest with, of 64, 128 and 256 KiB. */
   public static final int BATCH_BYTES = 256 << 10;
+
+  /** Counters, or keys of the map. The calls use them in turns. */
+  public static final int KEYS = 1_000;
 
   @Parameters(index = "0", description = "${COMPLETION-CANDIDATES}")
   public Workload workload;
@@ -76,14 +106,18 @@ public final class Plan {
   public int rate = 1000;
 
   @Option(
+      names = "--in-flight",
+      description = "Calls of a state machine without a reply; default: ${DEFAULT-VALUE}")
+  public int inFlight = 256;
+
+  @Option(
       names = "--backlog",
       description = "MiB of values for the read workload; default: ${DEFAULT-VALUE}")
   public int backlog = 1024;
 
   @Option(
       names = "--turns",
-      description =
-          "For read: keeps the clusters running between runs, and adds warm-up runs")
+      description = "For read: keeps the clusters running between runs, and adds warm-up runs")
   public boolean turns;
 
   @Option(
@@ -121,6 +155,10 @@ public final class Plan {
     if (flush == Flush.DEFAULTS && workload != Workload.TRANSACTIONS) {
       throw new IllegalArgumentException("--flush defaults works only with transactions");
     }
+    if (workload.peers().contains("etcd") && flush != Flush.EACH_COMMIT) {
+      throw new IllegalArgumentException("etcd always flushes: add --flush each-commit");
+    }
+    requireWithin("--in-flight", inFlight, 1, 10_000);
     requireWithin("--size", size, 1, 1 << 20);
     requireWithin("--partitions", partitions, 1, 1024);
     requireWithin("--seconds", seconds, 1, 3600);
@@ -145,6 +183,7 @@ public final class Plan {
         "--seconds=" + seconds,
         "--warmup=" + warmUp,
         "--rate=" + rate,
+        "--in-flight=" + inFlight,
         "--backlog=" + backlog,
         "--turns=" + turns,
         "--restart=" + restart,

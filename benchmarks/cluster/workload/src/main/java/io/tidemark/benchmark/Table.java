@@ -17,8 +17,15 @@ import java.util.stream.Stream;
 public final class Table {
   private static final String TIDEMARK = "tidemark";
   private static final String KAFKA = "kafka";
+  private static final String CALLS =
+      "| in flight | partitions | flush | contestant | runs | %s/s | p99, ms | µs of CPU a call"
+          + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|\n";
 
-  /** What was measured alike, and is compared. */
+  /**
+   * What was measured alike, and is compared.
+   *
+   * @param rate records a second for latency, and calls in flight for a state machine
+   */
   private record Setup(String workload, int size, int partitions, int rate, String flush) {
     static Setup of(Measurement it) {
       boolean latency = it.text("workload").equals("latency");
@@ -26,7 +33,7 @@ public final class Table {
           it.text("workload"),
           (int) it.number("size"),
           (int) it.number("partitions"),
-          latency ? (int) it.number("rate") : 0,
+          latency ? (int) it.number("rate") : (int) it.number("inFlight", 0),
           it.text("flush"));
     }
   }
@@ -66,7 +73,11 @@ public final class Table {
             "read",
             "| size | partitions | flush | contestant | runs | records/s | MB/s"
                 + " | µs of CPU a record, client | nodes | it to Kafka |\n"
-                + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n");
+                + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n")
+        + Stream.of(Plan.Workload.values())
+            .filter(Plan.Workload::callsMachine)
+            .map(it -> part(measurements, it.toString(), CALLS.formatted(it)))
+            .collect(Collectors.joining());
   }
 
   private static String part(List<Measurement> all, String workload, String heading) {
@@ -95,6 +106,19 @@ public final class Table {
       List<Measurement> runs,
       Map<String, List<Measurement>> contestants) {
     List<Measurement> tidemark = contestants.get(TIDEMARK);
+    if (Plan.Workload.valueOf(setup.workload.toUpperCase(Locale.ROOT)).callsMachine()) {
+      return "| %,d | %d | %s | %s | %d | %s | %s | %s | %s |%n"
+          .formatted(
+              setup.rate,
+              setup.partitions,
+              setup.flush,
+              name,
+              runs.size(),
+              cell(runs, "recordsPerSecond"),
+              cell(runs, "p99Ms"),
+              cell(runs, "cpuMicrosPerRecord"),
+              ratio(tidemark, runs, "recordsPerSecond"));
+    }
     String start =
         "| %,d B | %d | %s | %s | %d"
             .formatted(setup.size, setup.partitions, setup.flush, name, runs.size());

@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcServer;
+import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import io.tidemark.benchmark.Nodes;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -28,7 +29,10 @@ public final class JRaftNode implements RpcProcessor<Append> {
 
   private JRaftNode() {}
 
-  /** Of its number, all nodes' addresses, its directory, the number of groups, and true to sync. */
+  /**
+   * Of its number, all nodes' addresses, its directory, the number of groups, true to sync, and
+   * true to run a {@link CounterService}.
+   */
   public static void main(String[] args) throws Exception {
     Nodes.endWithParent();
     takeWholeRequests();
@@ -37,11 +41,21 @@ public final class JRaftNode implements RpcProcessor<Append> {
     Path directory = Path.of(args[2]);
     PeerId self = PeerId.parsePeer(addresses.get(number));
     JRaftNode node = new JRaftNode();
-    RpcServer server = RaftRpcServerFactory.createRaftRpcServer(self.getEndpoint());
+    // JRaft's own factory would listen on all addresses.
+    RpcServer server =
+        new BoltRpcServer(
+            new com.alipay.remoting.rpc.RpcServer(self.getIp(), self.getPort(), true));
+    RaftRpcServerFactory.addRaftRequestProcessors(server);
     server.registerProcessor(node);
+    CounterService service = new CounterService(node.groups);
+    server.registerProcessor(service);
     for (int group = 0; group < Integer.parseInt(args[3]); group++) {
       Path storage = Files.createDirectories(directory.resolve("group-" + group));
-      node.start(group, number, addresses, storage, Boolean.parseBoolean(args[4]), server);
+      NodeOptions options = options(group, number, addresses, storage);
+      options.getRaftOptions().setSync(Boolean.parseBoolean(args[4]));
+      options.setFsm(Boolean.parseBoolean(args[5]) ? service.addGroup() : node.addGroup());
+      node.groups.add(
+          new RaftGroupService(name(group), self.copy(), options, server, true).start(false));
     }
     if (!server.init(null)) {
       throw new IllegalStateException("the server has not started on " + self);
@@ -58,9 +72,13 @@ public final class JRaftNode implements RpcProcessor<Append> {
     return group % Nodes.COUNT == node ? 100 : 40;
   }
 
-  private void start(
-      int group, int number, List<String> addresses, Path storage, boolean sync, RpcServer server) {
+  private Counter addGroup() {
     Counter counter = new Counter();
+    counters.add(counter);
+    return counter;
+  }
+
+  private static NodeOptions options(int group, int number, List<String> addresses, Path storage) {
     Configuration configuration = new Configuration();
     for (int node = 0; node < addresses.size(); node++) {
       PeerId peer = PeerId.parsePeer(addresses.get(node));
@@ -75,13 +93,9 @@ public final class JRaftNode implements RpcProcessor<Append> {
     options.setSharedStepDownTimer(true);
     options.setSharedTimerPool(true);
     options.setInitialConf(configuration);
-    options.setFsm(counter);
     options.setLogUri(storage.resolve("log").toString());
     options.setRaftMetaUri(storage.resolve("meta").toString());
-    options.getRaftOptions().setSync(sync);
-    PeerId self = PeerId.parsePeer(addresses.get(number));
-    counters.add(counter);
-    groups.add(new RaftGroupService(name(group), self, options, server, true).start(false));
+    return options;
   }
 
   @Override

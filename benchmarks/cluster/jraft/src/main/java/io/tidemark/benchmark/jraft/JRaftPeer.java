@@ -22,15 +22,15 @@ final class JRaftPeer implements Peer {
   private final RpcClient client;
   private final Semaphore window;
 
-  private JRaftPeer(Plan plan, List<Integer> ports) {
+  private JRaftPeer(Plan plan, List<Endpoint> endpoints) {
     this.plan = plan;
-    endpoints = ports.stream().map(port -> new Endpoint("127.0.0.1", port)).toList();
+    this.endpoints = endpoints;
     window = new Semaphore(IN_FLIGHT_PER_GROUP * plan.partitions);
     client = RpcFactoryHelper.rpcFactory().createRpcClient();
     client.init(new CliOptions());
   }
 
-  static JRaftPeer start(Plan plan, Nodes nodes) throws Exception {
+  static Peer start(Plan plan, Nodes nodes) throws Exception {
     List<Integer> ports = Nodes.freePorts(Nodes.COUNT);
     String addresses =
         ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
@@ -43,9 +43,14 @@ final class JRaftPeer implements Peer {
               addresses,
               nodes.directory(node).toString(),
               Integer.toString(plan.partitions),
-              Boolean.toString(plan.flush == Plan.Flush.EACH_COMMIT)));
+              Boolean.toString(plan.flush == Plan.Flush.EACH_COMMIT),
+              Boolean.toString(plan.workload.callsMachine())));
     }
-    JRaftPeer peer = new JRaftPeer(plan, ports);
+    List<Endpoint> endpoints = ports.stream().map(port -> new Endpoint("127.0.0.1", port)).toList();
+    Peer peer =
+        plan.workload.callsMachine()
+            ? new CounterClient(plan, endpoints)
+            : new JRaftPeer(plan, endpoints);
     try {
       nodes.await("the groups' leaders", () -> peer.stored() == 0);
       return peer;
