@@ -13,6 +13,7 @@
 
   <properties>
     <jmh.version>1.37</jmh.version>
+    <opensearch.version>2.19.6</opensearch.version>
     <!-- It is never published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -21,6 +22,10 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-tools</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-recipes</artifactId>
     </dependency>
     <!-- For the nodes of "bench entities-failover". -->
     <dependency>
@@ -62,6 +67,51 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+    </dependency>
+    <!-- OpenSearch's linearizability checker, and only the three jars that it needs. -->
+    <dependency>
+      <groupId>org.opensearch.test</groupId>
+      <artifactId>framework</artifactId>
+      <version>${opensearch.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.opensearch</groupId>
+      <artifactId>opensearch-common</artifactId>
+      <version>${opensearch.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.lucene</groupId>
+      <artifactId>lucene-core</artifactId>
+      <version>9.12.3</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.logging.log4j</groupId>
+      <artifactId>log4j-api</artifactId>
+      <version>2.25.3</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Akka's leveldb journal, native and in Java. -->
     <dependency>

@@ -29,6 +29,7 @@ import picocli.CommandLine.Command;
       TransactionsCommand.class,
       FailoverCommand.class,
       ChaosCommand.class,
+      MachinesCommand.class,
       DamageCommand.class,
       AttackCommand.class,
       EntitiesFailoverCommand.class,

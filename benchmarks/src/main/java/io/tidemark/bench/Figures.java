@@ -9,6 +9,8 @@ import java.util.Map;
 
 /** The results of one run, in the order of the report. */
 final class Figures {
+  /** As the decimals of a figure: it is true or false. */
+  private static final int FLAG = -1;
 
   /**
    * @param label for people, with its unit
@@ -17,7 +19,14 @@ final class Figures {
   record Figure(String label, double value, int decimals) {
 
     String text() {
+      if (decimals == FLAG) {
+        return String.valueOf(value > 0);
+      }
       return Double.isNaN(value) ? "unknown" : ("%,." + decimals + "f").formatted(value);
+    }
+
+    Object json() {
+      return decimals == FLAG ? Boolean.valueOf(value > 0) : number();
     }
 
     /** Null when not known. */
@@ -34,6 +43,10 @@ final class Figures {
   Figures add(String name, String label, double value, int decimals) {
     byName.put(name, new Figure(label, value, decimals));
     return this;
+  }
+
+  Figures addFlag(String name, String label, boolean value) {
+    return add(name, label, value ? 1 : 0, FLAG);
   }
 
   /** Something that must not be: the command fails. */

@@ -86,7 +86,7 @@ record Report(String benchmark, Map<String, Object> parameters, List<Figures> ru
   private Map<String, Object> numbers(Function<List<Figure>, Figure> choice) {
     Map<String, Object> numbers = new LinkedHashMap<>();
     for (String name : runs.get(0).byName().keySet()) {
-      numbers.put(name, choice.apply(all(name)).number());
+      numbers.put(name, choice.apply(all(name)).json());
     }
     return numbers;
   }

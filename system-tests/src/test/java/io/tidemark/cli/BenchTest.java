@@ -33,6 +33,25 @@ class BenchTest {
   }
 
   @Test
+  void machines_lose_nothing_at_a_kill_and_only_the_planted_read_is_not_linearizable()
+      throws Exception {
+    CommandLineProcess bench =
+        start("machines --kills 1 --plant --in-flight 8 --seconds 1 --warmup 0");
+
+    assertEquals(1, bench.awaitExit(), () -> bench.output() + bench.error());
+    List<String> faults = bench.output().lines().filter(it -> it.startsWith("FAULT")).toList();
+    assertEquals(1, faults.size(), bench::output);
+    assertTrue(faults.get(0).contains("'planted' is not linearizable"), bench::output);
+    JsonNode found = bench.json();
+    assertEquals("false", found.get("linearizable").toString());
+    assertTrue(found.get("commandsPerSecond").intValue() > 0, found::toString);
+    assertTrue(found.get("longestStallMs").intValue() > 0, found::toString);
+    assertEquals(0, found.get("lost").intValue());
+    assertEquals(0, found.get("duplicates").intValue());
+    bench.assertNothingLeft();
+  }
+
+  @Test
   void restarted_nodes_serve_the_whole_backlog() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
@@ -82,6 +101,7 @@ class BenchTest {
             "transactions: unexpected",
             "transactions: partial",
             "compaction: stale",
+            "machines: notLinearizable 1",
             "entities: overlap",
             "entities: lost",
             "cluster: healthyNodesEnded",

@@ -66,6 +66,7 @@ class UsageTest {
         "bench failover --kill follower | --kill follower; allowed: leader, controller, both",
         "bench chaos --faults kill,fire | --faults fire; allowed: kill, restart, pause",
         "bench budget --works all | --works all; allowed: lone, batches",
+        "bench machines --calls all | --calls all; allowed: commands, queries, puts, gets",
         "bench damage --every 0 | --every 0; allowed: 1 to 86400",
         "bench entities-failover --fault fire | --fault fire; allowed: kill, cut, suspend",
         "bench catchup --gib 0 | --gib 0.0; allowed: 0.01 to 1000",

@@ -11,6 +11,7 @@ public enum Check {
   STALE("stale", "keys with an outdated value"),
   DIVERGED("diverged", "partitions whose replicas differ"),
   OVERLAP("overlap", "work of an entity's former owner"),
+  NOT_LINEARIZABLE("notLinearizable", "keys or locks that are not linearizable"),
   HEALTHY_NODES_ENDED("healthyNodesEnded", "healthy nodes that ended"),
   STUCK("stuck", "not recovered, or not readable");
 

@@ -13,6 +13,7 @@ public final class Loads {
         new KafkaLoad(),
         new TransactionLoad(),
         new CompactionLoad(),
+        new MachineLoad(),
         new EntityLoad());
   }
 }

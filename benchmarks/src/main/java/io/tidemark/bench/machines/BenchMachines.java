@@ -1,0 +1,79 @@
+package io.tidemark.bench.machines;
+
+import akka.actor.AbstractExtensionId;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
+import io.tidemark.recipes.Locks;
+import io.tidemark.recipes.ReplicatedMap;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.nio.ByteBuffer;
+
+/**
+ * Makes a node run counters, a map and locks. Akka loads it where {@code akka.extensions} names it.
+ */
+public final class BenchMachines extends AbstractExtensionId<BenchMachines.Started>
+    implements ExtensionIdProvider {
+  /** The system property with the partitions of the counters, and of the map. */
+  public static final String PARTITIONS = "bench.machines.partitions";
+
+  /** For a node that runs them. */
+  public static final String SETTINGS =
+      "akka.extensions += \"" + BenchMachines.class.getName() + "\"";
+
+  public record Add(long n) implements Command<Long> {}
+
+  public record Get() implements Query<Long> {}
+
+  public record Added(long n) {}
+
+  /** There is nothing to be asked of it. */
+  public static final class Started implements Extension {
+    private Started() {}
+  }
+
+  public static MachineType<Added, Long> counters(int partitions) {
+    return MachineType.<Added, Long>of("counter", 0L)
+        .onCommand(
+            Add.class,
+            (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(after -> after))
+        .onQuery(Get.class, (sum, get) -> sum)
+        .onEvent(Added.class, (sum, added) -> sum + added.n())
+        .withPartitions(partitions);
+  }
+
+  /** Each value begins with a number. */
+  public static ReplicatedMap<ByteBuffer> map(Machines machines, int partitions) {
+    return ReplicatedMap.of(
+        machines, "bench", partitions, Serializer.byteBuffer(), Deserializer.byteBuffer());
+  }
+
+  /**
+   * @param bytes at least 8
+   */
+  public static ByteBuffer value(long number, int bytes) {
+    return ByteBuffer.allocate(bytes).putLong(0, number);
+  }
+
+  @Override
+  public BenchMachines lookup() {
+    return this;
+  }
+
+  @Override
+  public Started createExtension(ExtendedActorSystem classic) {
+    ActorSystem<?> system = Adapter.toTyped(classic);
+    int partitions = Integer.getInteger(PARTITIONS, 3);
+    Machines.get(system).init(counters(partitions));
+    map(Machines.get(system), partitions);
+    Locks.get(system);
+    return new Started();
+  }
+}
