@@ -27,7 +27,7 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-recipes</artifactId>
     </dependency>
-    <!-- For the nodes of "bench entities-failover". -->
+    <!-- For the nodes of "bench entities". -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>

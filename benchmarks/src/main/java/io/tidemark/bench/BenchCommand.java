@@ -32,7 +32,7 @@ import picocli.CommandLine.Command;
       MachinesCommand.class,
       DamageCommand.class,
       AttackCommand.class,
-      EntitiesFailoverCommand.class,
+      EntitiesCommand.class,
       CatchUpCommand.class,
       CompactionCommand.class,
       CostCommand.class,

@@ -68,7 +68,7 @@ class UsageTest {
         "bench budget --works all | --works all; allowed: lone, batches",
         "bench machines --calls all | --calls all; allowed: commands, queries, puts, gets",
         "bench damage --every 0 | --every 0; allowed: 1 to 86400",
-        "bench entities-failover --fault fire | --fault fire; allowed: kill, cut, suspend",
+        "bench entities --fault fire | --fault fire; allowed: kill, cut, suspend",
         "bench catchup --gib 0 | --gib 0.0; allowed: 0.01 to 1000",
         "bench endtoend --as-node --security tls | --as-node needs --security none",
         "bench endtoend --rate -1 | --rate -1; allowed: 0 to 10000000",

@@ -119,12 +119,12 @@ final class DemoCommand implements Callable<Integer> {
 
   private int showEntities() {
     int given = spec.commandLine().getParseResult().matchedArgs().size();
-    check(given == (json ? 2 : 1), "--entities allows only --json; see bench entities-failover");
+    check(given == (json ? 2 : 1), "--entities allows only --json; see bench entities");
     check(
         spec.root().subcommands().containsKey("bench"),
         "--entities runs a benchmark, and the published command line has no benchmarks;"
             + " run bin/tidemark demo --entities in a checkout of Tidemark's sources");
-    String bench = "bench entities-failover --by both --accounts 1000 --rate 1000";
+    String bench = "bench entities --by both --accounts 1000 --rate 1000";
     return spec.root().commandLine().execute((bench + (json ? " --json" : "")).split(" "));
   }
 

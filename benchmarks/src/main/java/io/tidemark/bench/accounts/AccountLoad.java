@@ -9,9 +9,13 @@ import akka.actor.Props;
 import akka.cluster.sharding.ShardRegion;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Deposits into all accounts, one deposit after the other for each. One that is not answered is
@@ -19,7 +23,19 @@ import java.util.Set;
  */
 public final class AccountLoad {
   private static final long RETRY_NANOS = 100_000_000;
+
+  private static final long MAX_RETRY_NANOS = 2_000_000_000L;
+  private static final long AUDIT_NANOS = 120_000_000_000L;
+  private static final long AUDIT_RETRY_NANOS = 5_000_000_000L;
+  private static final int AUDITS_AT_ONCE = 200;
   private static final Duration TICK = Duration.ofMillis(10);
+
+  /**
+   * What the journal has, compared with what was acknowledged.
+   *
+   * @param lost deposits that are missing, or were for a moment
+   */
+  public record Audit(long lost, long duplicates) {}
 
   /** Hears of each acknowledged deposit. */
   public interface Listener {
@@ -29,7 +45,7 @@ public final class AccountLoad {
     void deposited(int account, long begunAt);
   }
 
-  private static final class Account {
+  private static final class Depositor {
     private final String id;
     private long number = 1;
     private long begunAt;
@@ -42,8 +58,9 @@ public final class AccountLoad {
     private long backAt;
     private long takenAt;
     private int nextNode;
+    private boolean isAudited;
 
-    Account(int index) {
+    Depositor(int index) {
       id = "account-" + index;
       nextNode = index;
     }
@@ -52,11 +69,14 @@ public final class AccountLoad {
   private final ActorSystem system;
   private final List<ActorSelection> regions;
   private final long pauseNanos;
-  private final Account[] accounts;
+  private final Depositor[] accounts;
   private final ActorRef actor;
   private final Set<String> failed = new HashSet<>();
   private Listener listener = (account, begunAt) -> {};
+  private final Map<String, Long> failures = new HashMap<>();
+  private final CountDownLatch audited;
   private long lost;
+  private long duplicates;
   private long concurrent;
   private long overlaps;
   private long delayed;
@@ -74,8 +94,9 @@ public final class AccountLoad {
             .map(node -> system.actorSelection(Addresses.of(system, node) + Accounts.REGION_PATH))
             .toList();
     this.pauseNanos = 1_000_000_000L * accounts / rate;
-    this.accounts = new Account[accounts];
-    Arrays.setAll(this.accounts, Account::new);
+    this.audited = new CountDownLatch(accounts);
+    this.accounts = new Depositor[accounts];
+    Arrays.setAll(this.accounts, Depositor::new);
     this.actor =
         ((ExtendedActorSystem) system)
             .systemActorOf(Props.create(Client.class, () -> new Client(this)), "account-load");
@@ -112,22 +133,49 @@ public final class AccountLoad {
   }
 
   private synchronized void send(long now) {
-    for (Account account : accounts) {
-      boolean isDue =
-          account.sentAt == 0 ? now - account.dueAt >= 0 : now - account.sentAt >= RETRY_NANOS;
-      if (isDue && !stopped) {
+    if (stopped) {
+      Arrays.stream(accounts)
+          .filter(it -> !it.isAudited)
+          .limit(AUDITS_AT_ONCE)
+          .filter(it -> it.sentAt == 0 || now - it.sentAt >= AUDIT_RETRY_NANOS)
+          .forEach(it -> send(it, Account.AUDIT, now));
+      return;
+    }
+    for (Depositor account : accounts) {
+      // The pauses grow, or the retries of many accounts would keep the nodes from recovering them.
+      long retryNanos =
+          Math.max(RETRY_NANOS, Math.min(MAX_RETRY_NANOS, (now - account.begunAt) / 3));
+      if (account.sentAt == 0 ? now - account.dueAt >= 0 : now - account.sentAt >= retryNanos) {
         account.begunAt = account.sentAt == 0 ? now : account.begunAt;
-        account.sentAt = now;
-        account.nextNode = (account.nextNode + 1) % regions.size();
-        regions.get(account.nextNode).tell(account.id + " " + account.number, actor);
+        send(account, "" + account.number, now);
       }
     }
   }
 
-  /** {@code account number balance owner time incarnation}. */
+  private void send(Depositor account, String command, long now) {
+    account.sentAt = now;
+    account.nextNode = (account.nextNode + 1) % regions.size();
+    regions.get(account.nextNode).tell(account.id + " " + command, actor);
+  }
+
+  private void audited(Depositor account, long events, long different) {
+    if (!account.isAudited) {
+      account.isAudited = true;
+      lost += Math.max(0, account.number - 1 - different);
+      duplicates += events - different;
+      audited.countDown();
+    }
+  }
+
+  /** {@code account number balance owner time incarnation failures}, or the answer to an audit. */
   private synchronized void answered(String[] words, long now) {
     int index = Integer.parseInt(words[0].substring("account-".length()));
-    Account account = accounts[index];
+    Depositor account = accounts[index];
+    if (words[1].equals(Account.AUDIT)) {
+      audited(account, Long.parseLong(words[2]), Long.parseLong(words[3]));
+      return;
+    }
+    failures.merge(words[3], Long.parseLong(words[6]), Math::max);
     long answeredAt = Long.parseLong(words[4]);
     concurrent += account.incarnations.overlaps(Long.parseLong(words[5]), answeredAt) ? 1 : 0;
     long number = Long.parseLong(words[1]);
@@ -143,7 +191,7 @@ public final class AccountLoad {
       account.takenAt = answeredAt;
     }
     account.owner = owner;
-    if (number == account.number) {
+    if (number == account.number && !stopped) {
       long balance = Long.parseLong(words[2]);
       lost += balance < number ? 1 : 0;
       longestStay = account.moves ? longestStay : Math.max(longestStay, now - account.begunAt);
@@ -163,7 +211,7 @@ public final class AccountLoad {
   public synchronized Set<String> mark(String node) {
     longestStay = 0;
     Set<String> failing = new HashSet<>();
-    for (Account account : accounts) {
+    for (Depositor account : accounts) {
       account.moves = account.owner.startsWith(node + "#");
       account.backAt = 0;
       if (account.moves) {
@@ -172,6 +220,20 @@ public final class AccountLoad {
     }
     failed.addAll(failing);
     return failing;
+  }
+
+  /** The accounts of the node that failed last send at once, so that their return shows. */
+  public synchronized void hurry() {
+    long now = System.nanoTime();
+    Arrays.stream(accounts).filter(it -> it.moves).forEach(it -> it.dueAt = now);
+  }
+
+  /** Writes and recoveries that have failed on nodes that did not fail themselves. */
+  public synchronized long failedPersists() {
+    return failures.entrySet().stream()
+        .filter(it -> !failed.contains(it.getKey()))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
   }
 
   /**
@@ -193,7 +255,7 @@ public final class AccountLoad {
   /** The nodes that have accounts; empty as long as there are accounts that never answered. */
   public synchronized Set<String> owners() {
     Set<String> owners = new HashSet<>();
-    for (Account account : accounts) {
+    for (Depositor account : accounts) {
       owners.add(account.owner);
     }
     return owners.contains("") ? Set.of() : owners;
@@ -218,13 +280,19 @@ public final class AccountLoad {
     listener = newListener;
   }
 
-  /** Starts a second actor for the first account, here in the client. The checks must notice it. */
-  public void startSecondOwner(AccountStore store) {
-    StoreClient client = new StoreClient(store.port());
-    String id = accounts[0].id;
-    ((ExtendedActorSystem) system)
-        .systemActorOf(io.tidemark.bench.accounts.Account.props("second-owner", client), id)
-        .tell(id + " 0", actor);
+  /** Answers for the first account as a second owner would. The checks must notice it. */
+  public void plantSecondOwner() {
+    actor.tell("%s 0 0 second-owner %d %2$d 0".formatted(accounts[0].id, System.nanoTime()), actor);
+  }
+
+  /** Purges the events of the second account. The checks must notice it. */
+  public synchronized void plantLoss() {
+    regions.get(0).tell(accounts[1].id + " " + Account.FORGET, actor);
+  }
+
+  /** Answers whose balance was lower than what was acknowledged. */
+  public synchronized long lostSoFar() {
+    return lost;
   }
 
   /** Deposits that were acknowledged. */
@@ -232,13 +300,19 @@ public final class AccountLoad {
     return Arrays.stream(accounts).mapToLong(account -> account.number - 1).sum();
   }
 
-  /** Ends, and counts the deposits that were acknowledged and are not in the store. */
-  public synchronized long stop(AccountStore store) {
-    stopped = true;
-    system.stop(actor);
-    for (Account account : accounts) {
-      lost += Math.max(0, account.number - 1 - store.balance(account.id));
+  /** Ends the deposits, and reads each account's events from the journal. */
+  public Audit stop() throws InterruptedException {
+    synchronized (this) {
+      stopped = true;
+      Arrays.stream(accounts).forEach(it -> it.sentAt = 0);
     }
-    return lost;
+    boolean isWhole = audited.await(AUDIT_NANOS, TimeUnit.NANOSECONDS);
+    system.stop(actor);
+    if (!isWhole) {
+      throw new IllegalStateException(audited.getCount() + " accounts cannot read their events");
+    }
+    synchronized (this) {
+      return new Audit(lost, duplicates);
+    }
   }
 }

@@ -16,9 +16,6 @@ import akka.cluster.sharding.ShardRegion;
  */
 public final class Accounts extends AbstractExtensionId<Accounts.Region>
     implements ExtensionIdProvider {
-  /** The setting with the port of the {@link AccountStore}. */
-  public static final String STORE = "accounts.store";
-
   static final String REGION_PATH = "/system/sharding/account";
   private static final int SHARDS = 30;
 
@@ -42,11 +39,10 @@ public final class Accounts extends AbstractExtensionId<Accounts.Region>
                 self.getHost().orElse(""),
                 self.getPort().orElse(0),
                 cluster.selfUniqueAddress().longUid());
-    StoreClient store = new StoreClient(system.settings().config().getInt(STORE));
     ClusterSharding.get(system)
         .start(
             "account",
-            Account.props(owner, store),
+            Account.props(owner),
             ClusterShardingSettings.create(system),
             new ShardRegion.HashCodeMessageExtractor(SHARDS) {
               @Override

@@ -1,5 +1,5 @@
 /**
- * A small application with sharded entities, and the load for it. {@code bench entities-failover}
- * runs it, and checks the result. Start with {@code Accounts}.
+ * A small application with sharded, persistent entities, and the load for it. {@code bench
+ * entities} runs it, and checks the result. Start with {@code Accounts}.
  */
 package io.tidemark.bench.accounts;

@@ -1,21 +1,17 @@
 package io.tidemark.bench.chaos;
 
 import io.tidemark.bench.accounts.AccountLoad;
-import io.tidemark.bench.accounts.AccountStore;
-import io.tidemark.bench.accounts.Accounts;
 import io.tidemark.cli.local.ProcessCluster;
-import java.io.IOException;
 
 /**
- * Deposits into sharded entities that the module {@code entities} protects. The latency is that of
- * a deposit, with its retries.
+ * Deposits into sharded entities on the replicated journal. The latency is that of a deposit, with
+ * its retries.
  */
 final class EntityLoad implements Load {
   private static final int ACCOUNTS = 30;
   private static final int DEPOSITS_PER_SECOND = 30;
 
   private ProcessCluster cluster;
-  private AccountStore store;
   private AccountLoad deposits;
 
   @Override
@@ -24,10 +20,8 @@ final class EntityLoad implements Load {
   }
 
   @Override
-  public String nodeSettings() throws IOException {
-    store = AccountStore.refusingFormerOwners();
-    return "include required(classpath(\"accounts.conf\"))\n%s = %d"
-        .formatted(Accounts.STORE, store.port());
+  public String nodeSettings() {
+    return "include required(classpath(\"accounts.conf\"))";
   }
 
   @Override
@@ -45,14 +39,21 @@ final class EntityLoad implements Load {
   /** Waits for some answers of the first owner, which a fault could otherwise end before. */
   @Override
   public void plant() throws Exception {
-    deposits.startSecondOwner(store);
+    deposits.plantSecondOwner();
     cluster.awaitTopic("two owners", null, any -> deposits.concurrentAnswers() >= 3);
+    cluster.awaitTopic("a lost deposit", null, any -> plantLoss());
+  }
+
+  private boolean plantLoss() {
+    deposits.plantLoss();
+    return deposits.lostSoFar() > 0;
   }
 
   @Override
-  public void stopAndCheck(Findings findings) throws IOException {
-    findings.add(Check.LOST, deposits.stop(store) + store.wrong());
+  public void stopAndCheck(Findings findings) throws InterruptedException {
+    AccountLoad.Audit audit = deposits.stop();
+    findings.add(Check.LOST, audit.lost());
+    findings.add(Check.DUPLICATES, audit.duplicates());
     findings.add(Check.OVERLAP, deposits.concurrentAnswers());
-    store.close();
   }
 }

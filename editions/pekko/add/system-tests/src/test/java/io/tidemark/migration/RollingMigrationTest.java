@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.accounts.AccountLoad;
-import io.tidemark.bench.accounts.AccountStore;
-import io.tidemark.bench.accounts.Accounts;
 import io.tidemark.cli.Main;
 import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
@@ -39,7 +37,6 @@ class RollingMigrationTest {
   /** The JVM options of each node's next start. */
   private final Map<Integer, List<String>> nextOptions = new HashMap<>();
 
-  private AccountStore store;
   private ProcessCluster cluster;
   private NumberStream numbers;
   private AccountLoad accounts;
@@ -51,8 +48,7 @@ class RollingMigrationTest {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     var launch = new NodeProcesses.Launch(List.of(java), Main.class, nextOptions::get);
     NodeProcesses nodes = new NodeProcesses(dir, NODES.size(), launch);
-    try (AccountStore opened = new AccountStore()) {
-      store = opened;
+    try {
       List<String> akka = onAkka();
       List<String> pekko = onPekko(dir);
       NODES.forEach(id -> nextOptions.put(id, akka));
@@ -64,8 +60,8 @@ class RollingMigrationTest {
       numbers.stopWriting();
       await("the last records", numbers::isAllRead);
       numbers.assertEachReadOnceAndInOrder();
-      assertEquals(0, accounts.stop(store) + store.wrong(), "deposits lost or doubled");
-      assertEquals(0, store.overlaps(), "writes of replaced entities");
+      assertEquals(new AccountLoad.Audit(0, 0), accounts.stop(), "deposits lost or doubled");
+      assertEquals(0, accounts.concurrentAnswers(), "answers of replaced entities");
       System.out.printf(
           "%d records in each partition, %d deposits%n", numbers.progress(), accounts.deposits());
     } finally {
@@ -92,7 +88,7 @@ class RollingMigrationTest {
 
   private List<String> withAccounts(List<String> jvm, String prefix, String settings) {
     List<String> all = new ArrayList<>(jvm);
-    all.addAll(List.of("-Xmx256m", settings, "-D" + Accounts.STORE + "=" + store.port()));
+    all.addAll(List.of("-Xmx256m", settings));
     all.add("-D" + prefix + ".cluster.downing-provider-class=io.tidemark.entities.EntityFailover");
     all.add("-D" + prefix + ".cluster.sharding.rebalance-interval=1s");
     // A busy machine must not look like a fault.
@@ -126,7 +122,7 @@ class RollingMigrationTest {
 
   private void restartAll(List<String> options) throws Exception {
     for (int id : NODES) {
-      accounts.mark(cluster.nodes().addresses().get(id - 1)).forEach(store::replaced);
+      accounts.mark(cluster.nodes().addresses().get(id - 1));
       cluster.nodes().stop(id);
       await(
           "the entities of node " + id,

@@ -1,9 +1,8 @@
 package io.tidemark.bench;
 
 import io.tidemark.bench.accounts.AccountLoad;
-import io.tidemark.bench.accounts.AccountStore;
-import io.tidemark.bench.accounts.Accounts;
 import io.tidemark.bench.faults.NodeFaults;
+import io.tidemark.protocol.TopicName;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -11,25 +10,25 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.DoubleStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** How long sharded entities are away when their node fails. */
 @Command(
-    name = "entities-failover",
+    name = "entities",
     description = {
-      "Deposits into accounts, which are sharded entities of Akka, lets a node fail, and reports when"
-          + " its accounts are answered for by others. This process keeps the balances. It accepts"
-          + " every write, so that nothing but the nodes' leases protects them.",
-      "overlap: answers and writes of the failed node after others had taken over. lost: deposits"
-          + " that were acknowledged and are missing, or were made twice."
+      "Deposits into accounts, which are sharded entities of Akka on the replicated journal. It lets"
+          + " nodes fail, and reports when others answer for their accounts. At the end it reads"
+          + " each account's events.",
+      "overlap: answers of a failed node after others had taken over. lost: deposits that were"
+          + " acknowledged and are missing."
     })
-final class EntitiesFailoverCommand implements Callable<Integer> {
+final class EntitiesCommand implements Callable<Integer> {
   private static final int MAX_ACCOUNTS = 10_000;
   private static final int MAX_RATE = 20_000;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(300);
@@ -76,8 +75,14 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
       description = "Deposits a second, about (default: ${DEFAULT-VALUE}).")
   private int rate = 500;
 
+  @Option(
+      names = "--kills",
+      paramLabel = "N",
+      description =
+          "How often the fault strikes, one node after the other (default: ${DEFAULT-VALUE}).")
+  private int kills = 1;
+
   private final Map<Integer, NodeFaults> faults = new HashMap<>();
-  private AccountStore store;
   private double stayed;
 
   @Override
@@ -88,17 +93,16 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     require("--by", by, List.of("tidemark", "akka", "both"));
     cluster.require("--accounts", accounts, 3, MAX_ACCOUNTS);
     cluster.require("--rate", rate, 1, MAX_RATE);
+    cluster.require("--kills", kills, 1, 1_000);
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("fault", fault);
+    parameters.put("kills", kills);
     parameters.put("node", node);
     parameters.put("by", by);
     parameters.put("accounts", accounts);
     parameters.put("rate", rate);
     cluster.addTo(parameters);
-    try (AccountStore opened = new AccountStore()) {
-      store = opened;
-      return Runs.execute(cluster, parameters, nodeOptions(by), this::measure);
-    }
+    return Runs.execute(cluster, parameters, nodeOptions(by), this::measure);
   }
 
   private void require(String option, String value, List<String> allowed) {
@@ -122,7 +126,7 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
     List<String> all = new ArrayList<>();
     // The nodes are seconds old: their optimizing compilers would take the cores during the fault.
     all.add("-XX:TieredStopAtLevel=1");
-    all.add("-D" + Accounts.STORE + "=" + store.port());
+    all.add("-Dakka.cluster.sharding.rebalance-interval=1s");
     if (means.equals("akka")) {
       all.add("-Dconfig.resource=accounts-akka.conf");
       all.add("-Dakka.cluster.gossip-interval=1s");
@@ -156,32 +160,50 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
   }
 
   private Figures measureOne(BenchCluster bench) throws Exception {
-    store.clear();
+    stayed = 0;
     AccountLoad load =
         new AccountLoad(
             bench.processes().system().classicSystem(), bench.nodes().addresses(), accounts, rate);
-    double[] sorted = failOnce(bench, load);
+    await(bench, "accounts on all nodes", () -> load.owners().size() == BenchCluster.NODES);
+    long begunAt = System.nanoTime();
+    long before = load.deposits();
+    DoubleStream back = DoubleStream.empty();
+    for (int i = 0; i < kills; i++) {
+      back = DoubleStream.concat(back, Arrays.stream(failOnce(bench, load, i)));
+    }
+    double[] sorted = back.sorted().toArray();
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
-    long lost = load.stop(store) + store.wrong();
-    long overlap = load.overlaps() + store.overlaps();
-    if (lost == 0) {
+    double perSecond = (load.deposits() - before) * 1e9 / (System.nanoTime() - begunAt);
+    AccountLoad.Audit audit = load.stop();
+    long lost = audit.lost();
+    long overlap = load.overlaps();
+    if (lost + audit.duplicates() == 0) {
       bench.progress().report("all %,d balances are right".formatted(accounts));
     }
     return new Figures()
+        .add("eventsPerSecond", "events a second, with the faults", perSecond, 0)
+        .add(
+            "longestStallMs",
+            "longest wait for any account, ms",
+            Math.max(stayed, sorted[sorted.length - 1]),
+            0)
         .add("backP50Ms", "accounts back after, p50, ms", Window.median(sorted), 0)
         .add(MOST, "accounts back after, max, ms", sorted[sorted.length - 1], 0)
         .add("othersMaxMs", "longest wait for other accounts, ms", stayed, 0)
         .add("moved", "accounts that moved", sorted.length, 0)
         .add("deposits", "deposits acknowledged", load.deposits(), 0)
-        .add("overlap", "answers and writes of a replaced node", overlap, 0)
+        .add("overlap", "answers of a replaced node", overlap, 0)
         .add("delayed", "of these, answers sent earlier", load.delayed(), 0)
-        .add("lost", "deposits lost or made twice", lost, 0)
-        .faultIf(overlap > 0, overlap + " answers or writes of a node that had been replaced")
-        .faultIf(lost > 0, lost + " deposits were lost or made twice");
+        .add("lost", "deposits lost", lost, 0)
+        .add("duplicates", "deposits stored twice", audit.duplicates(), 0)
+        .add("failedPersists", "failed writes on other nodes", load.failedPersists(), 0)
+        .faultIf(audit.duplicates() > 0, audit.duplicates() + " deposits were stored twice")
+        .faultIf(overlap > 0, overlap + " answers of a node that had been replaced")
+        .faultIf(lost > 0, lost + " deposits were lost");
   }
 
   /** Returns after how many milliseconds each account of the node was back, the shortest first. */
-  private double[] failOnce(BenchCluster bench, AccountLoad load) throws Exception {
+  private double[] failOnce(BenchCluster bench, AccountLoad load, int round) throws Exception {
     EntityFault next = EntityFault.valueOf(fault.toUpperCase(Locale.ROOT));
     await(bench, "accounts on all nodes", () -> load.owners().size() == BenchCluster.NODES);
     int controller =
@@ -192,15 +214,17 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
                 null,
                 it -> it.controllerId() > 0 && it.unfenced().size() == BenchCluster.NODES)
             .controllerId();
-    int other = controller % BenchCluster.NODES + 1;
+    int other = (controller + round % (BenchCluster.NODES - 1)) % BenchCluster.NODES + 1;
+    bench.processes().awaitInSync("the journal in sync", TopicName.JOURNAL);
     int failing = node.equals("controller") ? controller : other;
     bench.pauseUntil(System.nanoTime() + SETTLE_NANOS);
 
     String address = bench.nodes().addresses().get(failing - 1);
     // On a busy machine, the node may have lost its session and its accounts meanwhile.
-    await(bench, "accounts on node " + failing, () -> mark(load, address));
+    await(bench, "accounts on node " + failing, () -> !load.mark(address).isEmpty());
     long failedAt = System.nanoTime();
     next.injectFault(bench, faults, failing);
+    load.hurry();
     await(
         bench,
         "accounts of node " + failing + " on other nodes",
@@ -218,15 +242,9 @@ final class EntitiesFailoverCommand implements Callable<Integer> {
                     times.length,
                     Window.median(times),
                     Arrays.stream(times).max().orElse(0)));
-    stayed = load.longestStay() / MILLI;
+    stayed = Math.max(stayed, load.longestStay() / MILLI);
     next.end(bench, faults, failing);
     return times;
-  }
-
-  private boolean mark(AccountLoad load, String address) {
-    Set<String> owners = load.mark(address);
-    owners.forEach(store::replaced);
-    return !owners.isEmpty();
   }
 
   private static void await(BenchCluster bench, String what, BooleanSupplier condition)
