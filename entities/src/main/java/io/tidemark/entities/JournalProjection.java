@@ -14,6 +14,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.journal.JournalRecord.State;
 import io.tidemark.client.journal.Payload;
 import io.tidemark.client.journal.StreamId;
+import io.tidemark.common.JournalException;
 import io.tidemark.entities.journal.Stores;
 import java.nio.ByteBuffer;
 import java.time.Duration;

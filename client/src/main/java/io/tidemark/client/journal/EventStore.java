@@ -1,5 +1,6 @@
 package io.tidemark.client.journal;
 
+import io.tidemark.common.JournalException;
 import io.tidemark.protocol.JournalCommand;
 import io.tidemark.protocol.JournalCommand.Entry;
 import io.tidemark.stream.Head;
