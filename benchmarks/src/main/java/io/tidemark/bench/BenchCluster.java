@@ -12,6 +12,8 @@ import io.tidemark.cli.local.Progress;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -206,6 +208,14 @@ final class BenchCluster {
     throw new IllegalStateException(
         "node %d does not tell what it has counted; %,d MB are free below %s"
             .formatted(id, Files.getFileStore(dir).getUsableSpace() / 1_000_000, dir.getParent()));
+  }
+
+  /** The metrics of a node with a management port, in the format of Prometheus. */
+  String metricsOf(int id) throws IOException {
+    try (InputStream in =
+        URI.create("http://" + nodes.httpOf(id) + "/metrics").toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
   }
 
   /** What went wrong is in the nodes' logs, which go with their directories. */

@@ -37,7 +37,8 @@ import picocli.CommandLine.Command;
       CompactionCommand.class,
       CostCommand.class,
       IdleCommand.class,
-      BudgetCommand.class
+      BudgetCommand.class,
+      ScaleCommand.class
     })
 public final class BenchCommand implements Subcommand, Runnable {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;

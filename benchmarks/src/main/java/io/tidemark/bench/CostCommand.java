@@ -4,9 +4,6 @@ import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.bench.BenchCluster.Benchmark;
 import io.tidemark.client.Producer;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -164,7 +161,7 @@ final class CostCommand implements Callable<Integer> {
       long first = tally.acknowledged();
       long start = System.nanoTime();
       if (scraped) {
-        scrape(bench.nodes().httpOf(1 + Math.floorMod(pair, BenchCluster.NODES)));
+        bench.metricsOf(1 + Math.floorMod(pair, BenchCluster.NODES));
       }
       bench.pauseUntil(start + TURN_NANOS);
       rates[Math.max(0, pair)] = (tally.acknowledged() - first) * 1e9 / (System.nanoTime() - start);
@@ -175,12 +172,6 @@ final class CostCommand implements Callable<Integer> {
       if (tally.failed() > 0) {
         throw new IllegalStateException("a record failed: " + tally.firstFailure());
       }
-    }
-  }
-
-  private static void scrape(String address) throws IOException {
-    try (InputStream metrics = URI.create("http://" + address + "/metrics").toURL().openStream()) {
-      metrics.readAllBytes();
     }
   }
 }

@@ -45,13 +45,17 @@ final class IdleCommand implements Callable<Integer> {
 
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, partitions);
+    return measureIdle(bench, time, new Figures());
+  }
+
+  static Figures measureIdle(BenchCluster bench, TimeOptions time, Figures figures)
+      throws Exception {
     bench.progress().report("settling for " + time.warmup() + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
     bench.progress().report("measuring for " + time.seconds() + " s");
     ResourceUsage before = ResourceUsage.of(bench);
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
     ResourceUsageDelta used = ResourceUsageDelta.between(before, ResourceUsage.of(bench));
-    Figures figures = new Figures();
     for (int id : BenchCluster.IDS) {
       double minutes = time.seconds() / MINUTE;
       figures.add(

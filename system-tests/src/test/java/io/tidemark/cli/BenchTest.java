@@ -114,6 +114,19 @@ class BenchTest {
   }
 
   @Test
+  void every_partition_takes_writes_through_a_kill_and_a_restart() throws Exception {
+    // A long session, because a busy machine may stop a healthy node for seconds.
+    CommandLineProcess bench =
+        start(
+            "scale --partitions 150 --seconds 1 --warmup 0 --node-option=-Dtidemark.controller.session-timeout=20s");
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertTrue(bench.json().get("restartFetches").intValue() >= 150, bench::output);
+    assertEquals(0, bench.json().get("misplaced").intValue());
+    bench.assertNothingLeft();
+  }
+
+  @Test
   void an_unexpected_node_exit_is_reported_with_the_tail_of_its_log() throws Exception {
     CommandLineProcess bench =
         start("latency --node-option=-Dtidemark.controller.election-timeout=1ms");
