@@ -38,6 +38,8 @@ final class PartitionQueue {
   /** Maximum size of a batch with several records, and of the setting for the batch size. */
   private static final int MAX_GATHERED_BYTES = 1 << 20;
 
+  private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+
   /** Sequences prevent duplicates only with acks=all. With other acks, they would cause errors. */
   private final boolean idempotent;
 
@@ -71,6 +73,7 @@ final class PartitionQueue {
   private boolean introduced;
 
   private long retryAt;
+  private long failingSince = Long.MAX_VALUE;
   private boolean resend;
   private int leaderId = -1;
   private int leaderEpoch = -1;
@@ -175,6 +178,7 @@ final class PartitionQueue {
     }
     leaderId = leader;
     leaderEpoch = epoch;
+    failingSince = Long.MAX_VALUE;
     resend = !inFlight.isEmpty() && settings.acks() != Acks.NONE;
     retryAt = now;
   }
@@ -278,6 +282,7 @@ final class PartitionQueue {
     }
     if (response.error() == ErrorCode.NONE) {
       batch.offset = response.baseOffset();
+      failingSince = Long.MAX_VALUE;
       introduced = true;
       forget(batch);
       if (batch != inFlight.peek() && !resend) {
@@ -300,9 +305,12 @@ final class PartitionQueue {
     return true;
   }
 
+  /** The pause grows with the time of the failures (as in KIP-580). A new leader ends it. */
   private void resendAfterPause(long now) {
     resend = true;
-    retryAt = Math.max(retryAt, now + settings.retryBackoff().toNanos());
+    failingSince = Math.min(failingSince, now);
+    long grown = Math.min((now - failingSince) / 4, LONGEST_PAUSE_NANOS);
+    retryAt = Math.max(retryAt, now + Math.max(grown, settings.retryBackoff().toNanos()));
   }
 
   /** Acknowledges batches in the order of their sequences, whatever the order of the answers. */
@@ -341,6 +349,7 @@ final class PartitionQueue {
       List<ProducerEffect> out) {
     forget(batch);
     inFlight.remove(batch);
+    failingSince = Long.MAX_VALUE;
     out.add(new Failed(batch.settle(), error, partition, mayBeWritten, reason));
     identityLost = true;
     acknowledge(out);
@@ -363,8 +372,9 @@ final class PartitionQueue {
     if (settings.acks() == Acks.NONE) {
       releaseUnanswered(now, out);
     } else {
-      long late = now - settings.requestTimeout().toNanos();
-      resend |= inFlight.stream().anyMatch(batch -> !batch.isWritten() && batch.sentAt <= late);
+      for (OutgoingBatch batch : inFlight) {
+        resend |= !batch.isWritten() && now - batch.sentAt >= settings.requestTimeout().toNanos();
+      }
     }
     dropIdentity();
   }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -38,6 +39,7 @@ public final class ClusterNodes {
   private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
   private final SeenEpochs epochs = new SeenEpochs();
   private final SharedLookUps shared = new SharedLookUps();
+  private final PacedLookUps paced;
 
   /**
    * For an actor system that is trusted like a node, such as a member of the Akka cluster. Others
@@ -55,6 +57,10 @@ public final class ClusterNodes {
     }
     this.transport = transport;
     this.bootstrap = List.copyOf(bootstrap);
+    this.paced =
+        new PacedLookUps(
+            topic -> lookUp(topic, this.bootstrap.size()),
+            nanos -> CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
   }
 
   /**
@@ -107,13 +113,13 @@ public final class ClusterNodes {
    * Asks one broker after the other until one can describe the topic. Sends no reply when none can.
    */
   public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
-    lookUp(topic, bootstrap.size()).thenAccept(replyTo::tell);
+    paced.get(topic, System.nanoTime()).thenAccept(replyTo::tell);
   }
 
   /** Like {@link #describe}, but the answer may be that of a look-up that began a moment ago. */
   public void describeShared(String topic, ActorRef<TopicDescribed> replyTo) {
     shared
-        .get(topic, System.nanoTime(), () -> lookUp(topic, bootstrap.size()))
+        .get(topic, System.nanoTime(), () -> paced.get(topic, System.nanoTime()))
         .thenAccept(replyTo::tell);
   }
 

@@ -105,6 +105,25 @@ class ProducerCoreTest {
   }
 
   @Test
+  void the_pause_grows_while_a_leader_keeps_refusing_and_a_new_leader_ends_it() {
+    producer.sendEach(1);
+    int attempts = 0;
+    for (int ms = 0; ms < 10_000; ms += 10) {
+      for (SendBatch batch : producer.sent()) {
+        attempts++;
+        producer.refuse(batch, ErrorCode.LEADER_NOT_AVAILABLE);
+      }
+      producer.pass(10);
+    }
+    assertTrue(attempts >= 10 && attempts <= 30, attempts + " attempts");
+    producer.sent();
+
+    producer.leader(2, 2);
+
+    assertEquals(1, producer.sent().size());
+  }
+
+  @Test
   void out_of_order_behind_an_unsettled_batch_is_retried() {
     producer.sendEach(2);
     List<SendBatch> first = producer.sent();
