@@ -20,6 +20,14 @@ import java.util.Map;
  * <p>Only timers are kept here. All progress is in the metadata, so the next controller continues.
  */
 final class Healing {
+  /**
+   * A plan visits all partitions. So a large cluster pauses between two plans, for so long for each
+   * so many partitions. Otherwise each change of one ISR would cost as much as a plan.
+   */
+  private static final long PLAN_PAUSE_NANOS = 250_000_000;
+
+  private static final int PLAN_PARTITIONS = 500;
+
   private final HealingSettings settings;
   private final BrokerRegistration registration;
   private final VoterHealing voters = new VoterHealing();
@@ -30,6 +38,7 @@ final class Healing {
   /** The metadata for which the planner last found no move; null for none. */
   private MetadataImage planned;
 
+  private long planAt = Long.MIN_VALUE;
   private List<Broker> running = List.of();
 
   /** Since then the same nodes have run, and there was work for the balance. */
@@ -89,9 +98,11 @@ final class Healing {
 
   private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
-    if (planned != null && Planner.hasSameInput(planned, image)) {
+    int pauses = image.partitions().size() / PLAN_PARTITIONS;
+    if (pauses > 0 && now < planAt || planned != null && Planner.hasSameInput(planned, image)) {
       return;
     }
+    planAt = now + PLAN_PAUSE_NANOS * pauses;
     MovePlan plan = Planner.plan(image);
     List<Broker> eligible = image.activeBrokers().stream().filter(Broker::eligible).toList();
     if (wasEven || !eligible.equals(running)) {

@@ -123,11 +123,10 @@ public record NewPartitions(
 
   private List<List<Integer>> placement(UUID topicId, MetadataImage image) {
     ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
-    List<Integer> preferred =
-        image.partitions().values().stream().map(state -> state.replicas().get(0)).toList();
+
     int toss = Long.hashCode(topicId.getLeastSignificantBits());
     int shift = Long.hashCode(topicId.getMostSignificantBits());
-    int start = placement.fewestLeaderships(preferred, replicationFactor, toss);
+    int start = placement.fewestLeaderships(image.preferredLeaders(), replicationFactor, toss);
     return placement.place(count, replicationFactor, start, shift);
   }
 

@@ -60,13 +60,12 @@ public final class ReplicaPlacement {
    * Position of the first leader of a new topic: the broker that leads the fewest partitions.
    * Otherwise, the leaders of many small topics would be distributed at random.
    *
-   * @param preferred the preferred leader of each existing partition
+   * @param led of how many partitions each broker is the preferred leader
    * @param toss selects between brokers with equally few leaderships; any number
    */
-  public int fewestLeaderships(Collection<Integer> preferred, int replicationFactor, int toss) {
+  public int fewestLeaderships(Map<Integer, Integer> led, int replicationFactor, int toss) {
     List<Broker> ring = replicationFactor > eligible.size() ? all : eligible;
-    Map<Integer, Integer> led = new HashMap<>();
-    preferred.forEach(broker -> led.merge(broker, 1, Integer::sum));
+
     return IntStream.range(0, ring.size())
         .map(place -> Math.floorMod(toss + place, ring.size()))
         .boxed()

@@ -43,6 +43,7 @@ import org.pcollections.TreePMap;
  * @param topicsById the same topics by ID
  * @param partitions the state of each partition
  * @param assignments the partitions with a replica on each broker
+ * @param preferredLeaders of how many partitions each broker is the first replica
  * @param nextProducerId all IDs below it are already assigned
  * @param acls the access rules
  * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
@@ -58,6 +59,7 @@ public record MetadataImage(
     PMap<UUID, Topic> topicsById,
     PMap<PartitionId, PartitionState> partitions,
     PMap<Integer, PSet<PartitionId>> assignments,
+    PMap<Integer, Integer> preferredLeaders,
     long nextProducerId,
     Acls acls,
     PSet<UUID> deletedTopics,
@@ -74,6 +76,7 @@ public record MetadataImage(
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           HashTreePMap.empty(),
+          TreePMap.empty(),
           0,
           Acls.NONE,
           OrderedPSet.empty(),
@@ -273,6 +276,7 @@ public record MetadataImage(
     private PMap<UUID, Topic> topicsById;
     private PMap<PartitionId, PartitionState> partitions;
     private PMap<Integer, PSet<PartitionId>> assignments;
+    private PMap<Integer, Integer> preferredLeaders;
     private long nextProducerId;
     private Acls acls;
     private PSet<UUID> deletedTopics;
@@ -286,6 +290,7 @@ public record MetadataImage(
       topicsById = image.topicsById;
       partitions = image.partitions;
       assignments = image.assignments;
+      preferredLeaders = image.preferredLeaders;
       nextProducerId = image.nextProducerId;
       acls = image.acls;
       deletedTopics = image.deletedTopics;
@@ -307,6 +312,8 @@ public record MetadataImage(
       PartitionState before = partitions.get(id);
       List<Integer> left = before == null ? List.of() : before.replicas();
       if (!left.equals(next.replicas())) {
+        countPreferred(left, -1);
+        countPreferred(next.replicas(), 1);
         left.forEach(broker -> assignments = assignments.plus(broker, on(broker).minus(id)));
         next.replicas()
             .forEach(broker -> assignments = assignments.plus(broker, on(broker).plus(id)));
@@ -327,10 +334,20 @@ public record MetadataImage(
       topicsById = topicsById.minus(topicId);
       for (int i = 0; i < topic.partitions(); i++) {
         PartitionId id = new PartitionId(topicId, i);
+        countPreferred(partitions.get(id).replicas(), -1);
         for (int broker : partitions.get(id).replicas()) {
           assignments = assignments.plus(broker, on(broker).minus(id));
         }
         partitions = partitions.minus(id);
+      }
+    }
+
+    private void countPreferred(List<Integer> replicas, int change) {
+      if (!replicas.isEmpty()) {
+        int first = replicas.get(0);
+        int count = preferredLeaders.getOrDefault(first, 0) + change;
+        preferredLeaders =
+            count == 0 ? preferredLeaders.minus(first) : preferredLeaders.plus(first, count);
       }
     }
 
@@ -347,6 +364,7 @@ public record MetadataImage(
           topicsById,
           partitions,
           assignments,
+          preferredLeaders,
           nextProducerId,
           acls,
           deletedTopics,

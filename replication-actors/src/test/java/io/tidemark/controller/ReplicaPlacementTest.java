@@ -78,7 +78,11 @@ class ReplicaPlacementTest {
     List<Integer> leaders = new ArrayList<>();
     for (int topic = 0; topic < 30; topic++) {
       ReplicaPlacement placement = new ReplicaPlacement(brokers);
-      int start = placement.fewestLeaderships(leaders, 3, topic * 7919);
+      int start =
+          placement.fewestLeaderships(
+              leaders.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum)),
+              3,
+              topic * 7919);
       leaders.add(placement.place(1, 3, start, topic).get(0).get(0));
     }
 

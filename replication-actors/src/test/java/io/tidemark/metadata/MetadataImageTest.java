@@ -58,6 +58,7 @@ class MetadataImageTest {
             new PartitionChanged(PARTITION, on(2, 3)));
     assertEquals(List.of(PARTITION), image.partitionsOf("t"));
     assertEquals(List.of(), image.partitionsOf("other"));
+    assertEquals(Map.of(image.partition(PARTITION).replicas().get(0), 1), image.preferredLeaders());
     assertEquals(List.of(), image.partitionsOn(1));
     assertEquals(List.of(PARTITION), image.partitionsOn(2));
     assertEquals(List.of(PARTITION), image.partitionsOn(3));
