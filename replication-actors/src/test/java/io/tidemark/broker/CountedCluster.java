@@ -210,6 +210,7 @@ final class CountedCluster {
           new BrokerCore(
               new BrokerCore.Setup(
                   registration, logs.keySet(), List.of(), 3, 5_000, CountedCluster.this::uuid));
+      give(new BrokerInput.MetadataChanged(image));
       give(new BrokerInput.ControllerMoved(1, true));
       tick();
     }
