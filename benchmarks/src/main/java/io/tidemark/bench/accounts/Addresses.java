@@ -6,11 +6,11 @@ import akka.actor.AddressFromURIString;
 import akka.actor.ExtendedActorSystem;
 
 /** Finds the nodes that host the accounts. */
-final class Addresses {
+public final class Addresses {
   private Addresses() {}
 
   /** The address of another node of the system's cluster. */
-  static Address of(ActorSystem system, String hostAndPort) {
+  public static Address of(ActorSystem system, String hostAndPort) {
     String protocol = ((ExtendedActorSystem) system).provider().getDefaultAddress().protocol();
     return AddressFromURIString.parse(protocol + "://" + system.name() + "@" + hostAndPort);
   }

@@ -55,7 +55,7 @@ public final class Budget {
       return Optional.empty();
     }
     return Optional.of(
-        ("%s %s is %.4f, usually %s, and at most %s. Remove the new cost, or raise the line in %s"
+        ("%s %s is %.4f, usually %.4f, and at most %.4f. Remove the new cost, or raise the line in %s"
                 + " and say why")
             .formatted(work, count, measured, line.usual(), line.limit(), FILE));
   }

@@ -7,6 +7,11 @@ public final class Works {
   private Works() {}
 
   public static List<Work> all() {
-    return List.of(Writes.lone(), Writes.batches("batches"), new Backlog());
+    return List.of(
+        Writes.lone(),
+        Writes.batches("batches"),
+        new Backlog(),
+        new MachineCommands(),
+        new EntityEvents());
   }
 }
