@@ -96,6 +96,16 @@ class DispatchTest {
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
           new Exemption(
+              "LogRepairs MendProgress",
+              "MendAttempts handles the steps, and the last branch the end",
+              "Advanced Finished Lacks Rejected"),
+          new Exemption(
+              "MendAttempts MendProgress", "they end the attempt", "Failed Finished Impossible"),
+          new Exemption(
+              "MendProgress MendProgress",
+              "they end the attempt",
+              "Failed Finished Impossible NeedsStop"),
+          new Exemption(
               "PartitionLeaderCore ReplicaRequest",
               "ReplicaCore answers the first two, and partitions have no snapshots",
               "CompactRequest ReadStreamRequest FetchSnapshotRequest"),

@@ -118,7 +118,8 @@ final class MendAttempts {
       sources.addAll(sourcesIn(image));
       askNext(now, out);
     } else if (progress instanceof MendProgress.Rejected) {
-      sources.removeFirst();
+      // After a late answer, that is not the broker that was asked last.
+      sources.removeIf(it -> it.id() == lastSupplier);
       askNext(now, out);
     } else if (progress instanceof MendProgress.NeedsStop) {
       stopsReplica = true;

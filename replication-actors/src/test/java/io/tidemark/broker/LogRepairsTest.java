@@ -149,6 +149,18 @@ class LogRepairsTest {
   }
 
   @Test
+  void a_late_answer_that_does_not_fit_leaves_the_next_broker_its_turn() {
+    repairs.found(ID);
+    attempt(0, new MendProgress.Lacks(RANGE));
+    repairs.step(image, MendAttempts.ANSWER_NANOS, out);
+    answer(OTHER, batch(5, 3));
+
+    mended(MendAttempts.ANSWER_NANOS, new MendProgress.Rejected());
+
+    assertAsked(SELF);
+  }
+
+  @Test
   void a_replica_stays_stopped_from_the_request_of_its_log_until_the_end_of_the_next_attempt() {
     repairs.found(ID);
     attempt(0, new MendProgress.NeedsStop());
