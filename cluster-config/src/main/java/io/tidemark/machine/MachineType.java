@@ -130,8 +130,8 @@ public final class MachineType<E, S> {
   }
 
   /**
-   * Keeps at most this many machines of each partition in the heap; all by default. Idle ones leave
-   * it, and are read from the log at their next call (M12).
+   * Keeps at most this many machines of each partition in the heap; 100,000 by default. Idle ones
+   * leave it, and are read from the log at their next call (M12).
    */
   public MachineType<E, S> withMaxInMemory(int machines) {
     requireAtLeast(1, machines, "machines in memory");

@@ -38,6 +38,7 @@ final class AppliedLog implements StateHost {
   private final CoordinatorCalls calls;
   private final boolean isReload;
   private final Supplier<String> diskFull;
+  private int maxBytes;
   private long applied;
 
   /** The cleaner may have removed records that only those below this offset replace. */
@@ -68,6 +69,7 @@ final class AppliedLog implements StateHost {
     this.calls = calls;
     this.isReload = isReload;
     this.diskFull = diskFull;
+    imageChanged();
     this.state = create.apply(this);
     ByteBuffer checkpoint = state.restored();
     if (checkpoint != null) {
@@ -90,6 +92,12 @@ final class AppliedLog implements StateHost {
       int waitMs = caughtUp ? FETCH_WAIT_MS : 0;
       askLog(FetchRequest.reader(partition, -1, applied, waitMs, FETCH_BYTES), this::fetched);
     }
+  }
+
+  /** The last quarter of a batch is for the smaller groups before a large command. */
+  void imageChanged() {
+    maxBytes = calls.maxBatchBytes(partition) / 4 * 3;
+    retryNow();
   }
 
   /** The replica's role may have changed, so a failed fetch need not wait. */
@@ -138,6 +146,7 @@ final class AppliedLog implements StateHost {
     if (applied > before) {
       leastRemovedBelow = Math.min(leastRemovedBelow, cleaned.tombstonesRemovedBelow());
       completeAt = Math.max(completeAt, cleaned.highWatermark());
+      state.afterApply();
     } else if (applied < response.highWatermark()) {
       fetchAt = Math.max(fetchAt, calls.now + 1);
     }
@@ -225,10 +234,9 @@ final class AppliedLog implements StateHost {
     return caughtUp && isComplete();
   }
 
-  /** The last quarter of a batch is for the smaller groups before a large command. */
   @Override
   public int maxBytes() {
-    return calls.maxBatchBytes(partition) / 4 * 3;
+    return maxBytes;
   }
 
   @Override

@@ -23,6 +23,12 @@ public interface ReplicatedState {
    */
   void apply(Record record, Object attachment);
 
+  /**
+   * Follows some calls of {@link #apply}, which may stop in the middle of a command's records.
+   * Answer waiting queries here, never there.
+   */
+  default void afterApply() {}
+
   /** All earlier records are applied, and commands follow. The log is valid until stepDown. */
   void lead(StateLog log);
 

@@ -111,7 +111,7 @@ public final class Standby implements CoordinatorCore {
     }
     mayDiverge &= !newer.isr().contains(setup.self());
     calls.failLostCalls();
-    log.retryNow();
+    log.imageChanged();
     return advance(true);
   }
 

@@ -189,6 +189,7 @@ final class StandbyLeader {
         log.committed(group);
         group.entries().forEach(it -> applied.apply(it.record(), it.attachment()));
       }
+      applied.state.afterApply();
       log.endGroup();
       perform(core.appended(response.baseOffset()));
     } else {

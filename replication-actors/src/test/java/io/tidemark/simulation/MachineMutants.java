@@ -344,6 +344,11 @@ final class MachineMutants {
     }
 
     @Override
+    public void afterApply() {
+      state.afterApply();
+    }
+
+    @Override
     public void timePassed() {
       state.timePassed();
     }

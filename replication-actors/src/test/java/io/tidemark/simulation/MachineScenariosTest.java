@@ -15,6 +15,7 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
@@ -91,6 +92,11 @@ class MachineScenariosTest {
     for (int i = 0; i < count; i++) {
       await(by.command(ID, "add", ""));
     }
+  }
+
+  /** The replicas go on, but their standbys get no more than the answer to their last fetch. */
+  private void holdStandbysBack() {
+    sim.network.hold(it -> it instanceof FetchRequest fetch && !fetch.isFromReplica());
   }
 
   private void loseReplies() {
@@ -214,6 +220,73 @@ class MachineScenariosTest {
   @Test
   void m03_a_suspended_leader_wakes_up_and_answers_no_read() {
     assertCaught(Mutant.READ_UNCONFIRMED, this::leaderWakesUp);
+  }
+
+  private void followerIsBehind(Mutant mutant) {
+    start(mutant, machines -> {});
+    MachineCaller reader = sim.machines.newCaller('r', follower().id);
+    await(reader.read(Kind.READ, ID));
+    holdStandbysBack();
+    addMany(caller, 3);
+
+    Call read = reader.read(Kind.READ, ID);
+    pass(100);
+    sim.network.release();
+
+    assertEquals("a1,a2,a3,a4,", await(read).reply);
+  }
+
+  @Test
+  void a_read_on_a_follower_waits_until_that_has_applied_the_latest_offset() {
+    assertCaught(Mutant.READ_BEFORE_APPLY, this::followerIsBehind);
+    assertCaught(Mutant.READ_JOINS_OLD_ROUND, this::followerIsBehind);
+  }
+
+  @Test
+  void a_new_leader_serves_only_after_it_has_applied_all_records_before_its_marker() {
+    assertCaught(
+        Mutant.LEADS_BEFORE_MARKER,
+        mutant -> {
+          start(mutant, machines -> {});
+          holdStandbysBack();
+          addMany(caller, 3);
+          Node old = leader();
+
+          old.crash();
+          Call call = sim.machines.newCaller('b', -1).command(ID, "add", "");
+          Call retried = caller.command(ID, "add", "");
+          pass(3_000);
+          sim.network.release();
+          old.start();
+
+          await(call);
+          await(retried);
+          pass(3_000);
+        });
+  }
+
+  @Test
+  void a_query_that_waits_for_its_machine_to_load_never_sees_half_of_a_command() {
+    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    await(caller.command("m1", "add", ""));
+    await(caller.command(ID, "add", ""));
+    MachineCaller reader = sim.machines.newCaller('r', -1);
+    await(reader.read(Kind.READ_LOCAL, ID));
+    sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
+    // The first command makes the machine leave the heap while the second one is uncommitted.
+    caller.command("m2", "add", "");
+    pass(20);
+    Call both = caller.command(ID, "two", "");
+    pass(20);
+    sim.network.held.remove(0).run();
+    pass(20);
+
+    Call read = reader.read(Kind.READ_LOCAL, ID);
+    pass(20);
+    sim.network.held.remove(0).run();
+
+    assertEquals(await(both).reply, await(read).reply);
+    sim.network.release();
   }
 
   @Test
@@ -408,7 +481,7 @@ class MachineScenariosTest {
     sim.machines.until(() -> state().leader() >= 0 && leader() != preferred);
     await(caller.command(ID, "add", ""));
 
-    sim.network.hold(it -> it instanceof FetchRequest fetch && !fetch.isFromReplica());
+    holdStandbysBack();
     preferred.start();
     sim.machines.until(() -> state().isr().size() == 3);
     pass(5_000);

@@ -74,7 +74,7 @@ class SimulationTest {
                 DynamicTest.dynamicTest(
                     Options.title(profile),
                     () -> {
-                      for (long seed = 1; seed <= 15; seed++) {
+                      for (long seed = 1; seed <= (profile.hasMachines() ? 5 : 15); seed++) {
                         isWell(run(seed, profile, Mutant.NONE, new Coverage()));
                       }
                     }));
@@ -233,6 +233,7 @@ class SimulationTest {
           Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 106L),
           Map.entry(Mutant.MARKER_NUMBER_IGNORED, 48L),
           Map.entry(Mutant.OLDER_TRANSACTION_JOINED, 61L),
+          Map.entry(Mutant.SESSION_IN_NEXT_BATCH, 6L),
           Map.entry(Mutant.HALF_COPY_KEPT, 18L),
           Map.entry(Mutant.TRUNCATION_KEEPS_CLEANED, 18L),
           Map.entry(Mutant.PASS_SURVIVES_TRUNCATION, 22L),

@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Callers outside of the cluster, and the sizes that a node's transport allows. */
+@Tag("long")
 class MachineAccessTest {
   @RegisterExtension
   static final TidemarkTestKit TIDEMARK =

@@ -276,6 +276,17 @@ class MachinesTest {
 
   @Test
   @Tag("long")
+  void only_the_node_that_has_started_a_type_leads_it() {
+    MachineType<Added, Long> type = counter("lonely").withPartitions(3);
+    MachineSet set = on(2, type);
+
+    for (int id = 0; id < 12; id++) {
+      assertEquals(1, await(set.refFor("m" + id).ask(new Add(1))));
+    }
+  }
+
+  @Test
+  @Tag("long")
   void commands_run_once_and_in_order_while_the_leader_is_killed() {
     MachineType<Added, Long> type = counter("killed");
     await(everywhere(type).refFor("a").ask(new Get()));

@@ -186,7 +186,7 @@ public final class Standbys implements NodeObserver {
             kind.state(),
             status -> {
               one.status = status;
-              node.replicas().setLoaded(partition, status.loaded());
+              node.replicas().setLoaded(partition, validityOf(status));
             },
             SessionRequest.SESSION_TIMEOUT_NANOS,
             Storage.get(system)::diskFull);
@@ -212,6 +212,17 @@ public final class Standbys implements NodeObserver {
     node.replicas()
         .attach(partition, (request, answer) -> one.inbox.offer(request, answer, one.actor));
     return one;
+  }
+
+  /**
+   * A follower whose handler blocks stops reporting, and must not be elected. A blocked leader
+   * stays: its command would be retried on the next leader, and block that one, too.
+   */
+  private static Duration validityOf(StandbyStatus status) {
+    if (!status.loaded()) {
+      return Duration.ZERO;
+    }
+    return status.leads() ? Duration.ofDays(365) : Duration.ofSeconds(2);
   }
 
   private void stop(PartitionId partition) {

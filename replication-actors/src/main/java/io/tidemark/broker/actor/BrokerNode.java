@@ -150,6 +150,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private final long origin = System.nanoTime();
   private Consumer<ReplicaMessage.ControllerAsk> controller;
+  private List<PartitionId> loadedStandbys = List.of();
   private long nextToken;
 
   private BrokerNode(
@@ -363,7 +364,11 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
 
-    running.takeLoaded().ifPresent(it -> run(new BrokerInput.StandbysLoaded(it)));
+    List<PartitionId> loaded = running.loaded();
+    if (!loaded.equals(loadedStandbys)) {
+      loadedStandbys = loaded;
+      run(new BrokerInput.StandbysLoaded(loaded));
+    }
     run(disk.check());
     return run(new BrokerInput.TimePassed());
   }

@@ -75,6 +75,11 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   @Override
+  public void afterApply() {
+    store.afterApply();
+  }
+
+  @Override
   public void lead(StateLog leadersLog) {
     log = leadersLog;
     writer = new MachineWriter<>(logic, host, log, problems);
@@ -245,7 +250,9 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall call = decode(bytes);
       Tip<S> tip = store.find(call.id());
       if (tip == null) {
-        store.load(call.id(), () -> query(bytes, answer));
+        if (!store.load(call.id(), () -> query(bytes, answer))) {
+          answer.accept(null);
+        }
         return;
       }
       reply = answer(tip, call.message());

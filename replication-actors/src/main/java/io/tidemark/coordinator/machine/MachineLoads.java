@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.function.Function;
 
 /**
@@ -24,6 +25,7 @@ import java.util.function.Function;
  */
 final class MachineLoads {
   private static final int MAX_RUNNING = 32;
+  private static final int MAX_WAITERS = 50_000;
   private static final int PAGE_BYTES = 1 << 20;
   private static final long RETRY_NANOS = 2_000_000_000L;
 
@@ -55,7 +57,9 @@ final class MachineLoads {
   private final Map<String, Load> loads = new HashMap<>();
   private final Deque<Load> queued = new ArrayDeque<>();
   private final List<Load> paused = new ArrayList<>();
+  private final Queue<Runnable> ready = new ArrayDeque<>();
   private int running;
+  private int waiters;
 
   MachineLoads(StateHost host, Function<String, Head> heads, Receiver receiver) {
     this.host = host;
@@ -78,6 +82,7 @@ final class MachineLoads {
       queued.add(load);
     }
     if (then != null) {
+      waiters++;
       load.waiting.add(then);
     }
     next();
@@ -111,8 +116,21 @@ final class MachineLoads {
   void end(String id) {
     Load load = loads.isEmpty() ? null : loads.remove(id);
     if (load != null) {
-      load.waiting.forEach(Runnable::run);
+      ready.addAll(load.waiting);
     }
+  }
+
+  /** Runs what has waited for the loads that have ended. */
+  void runReady() {
+    for (int left = ready.size(); left > 0; left--) {
+      waiters--;
+      ready.remove().run();
+    }
+  }
+
+  /** Returns whether no more may wait, for example because the disk hangs. */
+  boolean isFull() {
+    return waiters >= MAX_WAITERS;
   }
 
   private void read(Load load, StreamWalk walk) {
@@ -124,6 +142,7 @@ final class MachineLoads {
           if (loads.get(load.id) == load) {
             answered(load, walk, response);
           }
+          runReady();
           next();
         });
   }

@@ -11,7 +11,7 @@ package io.tidemark.coordinator.machine;
 public record MachineSettings(
     int version, int maxInMemory, long idempotencyMs, int snapshotBytes, int chunkBytes) {
   public static final MachineSettings DEFAULT =
-      new MachineSettings(1, Integer.MAX_VALUE, 86_400_000, 4 << 10, 128 << 10);
+      new MachineSettings(1, 100_000, 86_400_000, 4 << 10, 128 << 10);
 
   public MachineSettings withVersion(int other) {
     return new MachineSettings(other, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes);

@@ -71,9 +71,18 @@ final class MachineStore<S> implements MachineLoads.Receiver {
 
   /**
    * @param then runs when {@link #find} has the machine; null for nothing
+   * @return false, and nothing is done, when too much waits already
    */
-  void load(String id, Runnable then) {
+  boolean load(String id, Runnable then) {
+    if (loads.isFull()) {
+      return false;
+    }
     loads.start(id, then);
+    return true;
+  }
+
+  void afterApply() {
+    loads.runReady();
   }
 
   /** For a machine whose tip has no state. */

@@ -16,12 +16,11 @@ import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaStatus;
 import io.tidemark.replica.TopicRules;
 import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -88,9 +87,8 @@ public final class LocalReplicas {
   private final Map<PartitionId, BiConsumer<SessionRequest, Consumer<Response>>> standbys =
       new ConcurrentHashMap<>();
 
-  private final Set<PartitionId> loaded = ConcurrentHashMap.newKeySet();
-
-  private final AtomicBoolean loadedChanged = new AtomicBoolean();
+  /** When each loaded standby must have reported again, on the clock of {@link System#nanoTime}. */
+  private final Map<PartitionId, Long> loadedUntil = new ConcurrentHashMap<>();
 
   /** From now on, the partition's replica passes session requests to this standby. */
   public void attach(
@@ -100,21 +98,24 @@ public final class LocalReplicas {
 
   public void detach(PartitionId partition) {
     standbys.remove(partition);
-    setLoaded(partition, false);
+    loadedUntil.remove(partition);
   }
 
-  /** Sets whether the partition's standby could lead at once. */
-  public void setLoaded(PartitionId partition, boolean isLoaded) {
-    if (isLoaded && standbys.containsKey(partition)
-        ? loaded.add(partition)
-        : loaded.remove(partition)) {
-      loadedChanged.set(true);
+  /**
+   * The partition's standby could lead at once. That counts for this long; zero if it could not.
+   */
+  public void setLoaded(PartitionId partition, Duration validity) {
+    if (standbys.containsKey(partition)) {
+      loadedUntil.put(partition, System.nanoTime() + validity.toNanos());
     }
   }
 
-  /** The partitions with loaded standbys, if they have changed since the last call. */
-  public Optional<List<PartitionId>> takeLoaded() {
-    return loadedChanged.getAndSet(false) ? Optional.of(List.copyOf(loaded)) : Optional.empty();
+  /** The partitions with loaded standbys. */
+  public List<PartitionId> loaded() {
+    long now = System.nanoTime();
+    return standbys.keySet().stream()
+        .filter(it -> loadedUntil.getOrDefault(it, now) - now > 0)
+        .toList();
   }
 
   void askStandby(SessionRequest request, Consumer<Response> answer) {
