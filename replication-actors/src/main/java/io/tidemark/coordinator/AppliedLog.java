@@ -69,6 +69,7 @@ final class AppliedLog implements StateHost {
     this.calls = calls;
     this.isReload = isReload;
     this.diskFull = diskFull;
+    runtime.uncleanEpoch = calls.image.partition(partition).uncleanEpoch();
     imageChanged();
     this.state = create.apply(this);
     ByteBuffer checkpoint = state.restored();
@@ -94,9 +95,12 @@ final class AppliedLog implements StateHost {
     }
   }
 
-  /** The last quarter of a batch is for the smaller groups before a large command. */
   void imageChanged() {
+    // The last quarter of a batch is for the smaller groups before a large command.
     maxBytes = calls.maxBatchBytes(partition) / 4 * 3;
+    if (calls.image.partition(partition).uncleanEpoch() != runtime.uncleanEpoch) {
+      discard("an unclean election may have removed records that it had applied");
+    }
     retryNow();
   }
 

@@ -27,6 +27,9 @@ final class RuntimeRecords {
   int version = 1;
   long timestamp;
 
+  /** The partition's last unclean election when the first record was applied. */
+  int uncleanEpoch;
+
   private static ByteBuffer key(byte kind, int moreBytes) {
     return ByteBuffer.allocate(PREFIX_BYTES + moreBytes).put(PREFIX_BYTES - 1, kind);
   }
@@ -65,14 +68,14 @@ final class RuntimeRecords {
   }
 
   ByteBuffer checkpoint(long applied) {
-    int bytes = 1 + 2 * Long.BYTES + Integer.BYTES;
+    int bytes = 1 + 2 * Long.BYTES + 2 * Integer.BYTES;
     for (Session session : sessions.values()) {
       for (Session.Replies each : session.kept()) {
         bytes += 2 * Long.BYTES + Parts.bytesOf(each.value());
       }
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).put(CHECKPOINT_VERSION);
-    out.putLong(applied).putLong(timestamp).putInt(version);
+    out.putLong(applied).putLong(timestamp).putInt(version).putInt(uncleanEpoch);
     for (Session session : sessions.values()) {
       for (Session.Replies each : session.kept()) {
         out.putLong(session.id()).putLong(each.offset());
@@ -89,6 +92,7 @@ final class RuntimeRecords {
     long applied = in.getLong();
     timestamp = in.getLong();
     version = in.getInt();
+    uncleanEpoch = in.getInt();
     while (in.hasRemaining()) {
       long id = in.getLong();
       long offset = in.getLong();

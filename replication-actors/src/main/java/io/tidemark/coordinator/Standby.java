@@ -96,6 +96,7 @@ public final class Standby implements CoordinatorCore {
       return List.of();
     }
     boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
+    boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
     calls.image = image;
     partition = newer;
     if (log == null) {
@@ -104,12 +105,8 @@ public final class Standby implements CoordinatorCore {
     if (isNewEpoch) {
       fastUntil = calls.now + SECOND;
       stopLeading();
-      if (newer.recovering()) {
-        mayDiverge = true;
-        log.discard("an unclean election may have removed records that it had applied");
-      }
     }
-    mayDiverge &= !newer.isr().contains(setup.self());
+    mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
     calls.failLostCalls();
     log.imageChanged();
     return advance(true);

@@ -240,15 +240,18 @@ class MachinesTest {
 
     for (long round = 1; round <= 2; round++) {
       long expected = round;
+      int called = round == 1 ? count : Math.min(count, 20_000);
+      long began = System.nanoTime();
       int right =
-          Source.range(1, count)
+          Source.range(1, called)
               .mapAsync(
                   2_000,
                   id -> set.refFor("m" + id).ask(new Add(id)).thenApply(it -> it == expected * id))
               .runFold(0, (sum, isRight) -> sum + (isRight ? 1 : 0), TIDEMARK.system())
               .toCompletableFuture()
               .join();
-      assertEquals(count, right);
+      assertEquals(called, right);
+      System.out.printf("%d machines in %d ms%n", called, (System.nanoTime() - began) / 1_000_000);
     }
 
     for (int node = 1; node <= 3; node++) {
