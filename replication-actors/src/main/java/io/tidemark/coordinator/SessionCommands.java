@@ -32,8 +32,20 @@ final class SessionCommands {
   private static final int MAX_WAITING_REQUESTS = 4;
   private static final long EXPIRY_CHECKS = 10;
 
-  private record Asked(
-      SessionRequest request, List<ByteBuffer> commands, Consumer<SessionResponse> answer) {}
+  private static final class Asked {
+    private final SessionRequest request;
+    private final List<ByteBuffer> commands;
+    private final Consumer<SessionResponse> answer;
+
+    /** The replies so far; null until its turn. It may continue once for each of its commands. */
+    private List<ByteBuffer> replies;
+
+    Asked(SessionRequest request, Consumer<SessionResponse> answer) {
+      this.request = request;
+      this.commands = Parts.split(request.calls());
+      this.answer = answer;
+    }
+  }
 
   private final AppliedLog applied;
   private final RecordGroups log;
@@ -63,7 +75,7 @@ final class SessionCommands {
       answer.accept(open(request.secret()));
       return;
     }
-    Asked asked = new Asked(request, Parts.split(request.calls()), answer);
+    Asked asked = new Asked(request, answer);
     Deque<Asked> before = waiting.get(request.session());
     if (before == null) {
       if (!serve(asked)) {
@@ -86,7 +98,7 @@ final class SessionCommands {
     return SessionResponse.of(id, List.of());
   }
 
-  /** Continues the requests that wait. Their commands that have run count as repeated ones. */
+  /** Continues the requests that wait. */
   void resume() {
     for (Iterator<Deque<Asked>> all = waiting.values().iterator(); all.hasNext(); ) {
       Deque<Asked> queue = all.next();
@@ -101,22 +113,28 @@ final class SessionCommands {
 
   /** Returns false if the request must wait. */
   private boolean serve(Asked asked) {
-    SessionRequest request = asked.request();
+    SessionRequest request = asked.request;
     Session session = sessions.get(request.session());
     SessionResponse refusal = refusal(request, session);
     if (refusal != null) {
-      asked.answer().accept(refusal);
+      asked.answer.accept(refusal);
       return true;
     }
     heardAt.put(session.id(), applied.now());
-    List<ByteBuffer> commands = asked.commands();
+    List<ByteBuffer> commands = asked.commands;
     long acknowledged = Math.max(session.acknowledged(), request.position());
-    List<ByteBuffer> replies = session.replies(request.first(), request.first() + commands.size());
+    boolean isFirstTurn = asked.replies == null;
+    if (isFirstTurn) {
+      asked.replies = session.replies(request.first(), request.first() + commands.size());
+    }
+    List<ByteBuffer> replies = asked.replies;
     while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < MAX_KEPT_BYTES) {
       List<ByteBuffer> rest = commands.subList(replies.size(), commands.size());
       List<ByteBuffer> fresh = runGroup(rest);
       if (fresh.isEmpty()) {
-        rest.forEach(command -> applied.state.prefetch(command.duplicate()));
+        if (isFirstTurn) {
+          rest.forEach(command -> applied.state.prefetch(command.duplicate()));
+        }
         return false;
       }
       long first = request.first() + replies.size();
@@ -127,9 +145,8 @@ final class SessionCommands {
               Session.Replies.of(log.nextOffset(), session.secret(), acknowledged, first, fresh));
       replies.addAll(fresh);
     }
-    asked
-        .answer()
-        .accept(SessionResponse.of(log.nextOffset(), Parts.fitting(replies, applied.maxBytes())));
+    asked.answer.accept(
+        SessionResponse.of(log.nextOffset(), Parts.fitting(replies, applied.maxBytes())));
     return true;
   }
 
