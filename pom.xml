@@ -17,6 +17,7 @@
   </licenses>
 
   <modules>
+    <module>bom</module>
     <module>persistence</module>
     <module>protocol</module>
     <module>client</module>
@@ -558,6 +559,15 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Projects as users write them, without this parent: Maven chooses their versions differently. -->
+      <id>applications</id>
+      <modules>
+        <module>examples/spring-boot</module>
+        <module>system-tests/applications/dashboard</module>
+        <module>system-tests/applications/projection</module>
+      </modules>
+    </profile>
     <profile>
       <!-- Only the tests that a plain build leaves out. -->
       <id>long</id>

@@ -41,6 +41,15 @@
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Akka Management asks for older ones. Maven takes the nearest, so an application needs these here. -->
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-actor_${scala.binary}</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-stream_${scala.binary}</artifactId>
+    </dependency>
     <!-- For the dashboard, its log levels, and tracing. The metrics need none of them. -->
     <dependency>
       <groupId>com.lightbend.akka.management</groupId>

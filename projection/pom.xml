@@ -22,6 +22,23 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-client</artifactId>
     </dependency>
+    <!-- Akka Projections ask for older ones. Maven takes the nearest, so an application needs these here. -->
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-actor-typed_${scala.binary}</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-persistence-query_${scala.binary}</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-protobuf-v3_${scala.binary}</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-stream_${scala.binary}</artifactId>
+    </dependency>
     <dependency>
       <groupId>com.lightbend.akka</groupId>
       <artifactId>akka-projection-core_${scala.binary}</artifactId>

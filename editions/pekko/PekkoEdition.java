@@ -64,6 +64,12 @@ public final class PekkoEdition {
               "(akka-projection-\\w+_2\\.13</artifactId>\\s*<version>)[\\d.]+",
               "$1" + PROJECTION_VERSION),
           new Rule(
+              "(akka-bom_2\\.13</artifactId>\\s*<version>)[\\d.]+",
+              "$1" + PROPERTIES.get("akka.version")),
+          new Rule(
+              "(akka-management_2\\.13(:|</artifactId>\\s*<version>))[\\d.]+",
+              "$1" + PROPERTIES.get("akka.management.version")),
+          new Rule(
               "akka-stream-kafka_2\\.13:\\S+ (org.apache.kafka:kafka-clients):[\\d.]+",
               "pekko-connectors-kafka_2.13:1.1.0 $1:3.8.0"),
           // Pekko needs version 2 of SLF4J, and that another backend.

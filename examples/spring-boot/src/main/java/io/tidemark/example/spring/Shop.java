@@ -1,0 +1,59 @@
+package io.tidemark.example.spring;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.serialization.Serializer;
+import java.util.concurrent.CompletionStage;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Appends the body of each {@code POST /orders} to a topic, and answers with its offset. */
+@SpringBootApplication
+public class Shop {
+  public static void main(String[] args) {
+    SpringApplication.run(Shop.class, args);
+  }
+
+  /** Spring closes this bean after the last request, and after all beans that depend on it. */
+  record Actors(ActorSystem<Void> system) implements AutoCloseable {
+    /** Waits, because the JVM ends when Spring is done, and the node hands its partitions over. */
+    @Override
+    public void close() {
+      system.terminate();
+      system.getWhenTerminated().toCompletableFuture().join();
+    }
+  }
+
+  @Bean
+  Actors actors() {
+    return new Actors(ActorSystem.create(Behaviors.empty(), "shop"));
+  }
+
+  @Bean
+  Producer<String, String> producer(Actors actors) {
+    Tidemark node = Tidemark.get(actors.system());
+    node.joinCluster(actors.system()::terminate);
+    node.client().ensureTopic(NewTopic.of("orders", 1, 1)).toCompletableFuture().join();
+    return Producer.create(
+        ProducerSettings.create(node.client(), Serializer.string(), Serializer.string()));
+  }
+
+  @RestController
+  record Orders(Producer<String, String> producer) {
+    @PostMapping("/orders")
+    CompletionStage<String> order(@RequestBody String order) {
+      return producer
+          .send(new ProducerRecord<>("orders", "key", order))
+          .thenApply(stored -> "offset " + stored.offset());
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.tidemark;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** The BOM has no parent, so it repeats what the main POM says. */
+class BomTest {
+  private static Set<String> find(String file, String regex) throws IOException {
+    Set<String> found = new TreeSet<>();
+    Pattern.compile(regex)
+        .matcher(Files.readString(Path.of("..", file)))
+        .results()
+        .forEach(it -> found.add(it.group(1)));
+    return found;
+  }
+
+  @Test
+  void the_bom_has_each_module_for_applications() throws IOException {
+    Set<String> modules = find("pom.xml", "<module>([\\w-]+)<");
+    modules.removeAll(Set.of("tools", "benchmarks", "system-tests"));
+
+    assertEquals(modules, find("bom/pom.xml", "<artifactId>tidemark-([\\w-]+)<"));
+  }
+
+  @Test
+  void the_bom_has_the_versions_of_the_main_pom() throws IOException {
+    assertEquals(
+        find("pom.xml", "<akka\\.version>([^<]+)"),
+        find("bom/pom.xml", "akka-bom_2.13</artifactId>\\s*<version>([^<]+)"));
+    assertEquals(
+        find("pom.xml", "(?m)^  <version>([^<]+)"), find("bom/pom.xml", "(?m)^  <version>([^<]+)"));
+  }
+}
