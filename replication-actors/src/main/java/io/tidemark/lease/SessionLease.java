@@ -24,8 +24,8 @@ public class SessionLease {
   /** The lease ends earlier than the session, by this fraction of it. */
   private static final int MARGIN = 10;
 
-  /** Maximum number of outstanding requests; answers to older ones would be useless. */
-  private static final int MAX_ASKED = 4;
+  /** The requests of the longest session, 5 minutes. Answers to older ones would be useless. */
+  private static final int MAX_ASKED = 750;
 
   private record Asked(long id, long at) {}
 

@@ -54,6 +54,16 @@ class SessionLeaseTest {
   }
 
   @Test
+  void a_slow_answer_renews_a_long_lease() {
+    for (long now = 0; now <= 5_000 * MS; now += 400 * MS) {
+      lease.due(now);
+    }
+    lease.answered(1, new SessionConfirmed(ErrorCode.NONE, 20_000), 5_000 * MS);
+
+    assertTrue(lease.isValid(17_000 * MS));
+  }
+
+  @Test
   void a_rejected_lease_request_is_retried_soon() {
     lease.due(0);
     lease.answered(1, new Failed(ErrorCode.STALE_BROKER_EPOCH, "fenced"), 5 * MS);
