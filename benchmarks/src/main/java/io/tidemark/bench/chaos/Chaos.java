@@ -217,8 +217,13 @@ public final class Chaos {
   }
 
   private void sampleResources() throws Exception {
-    for (int id = 1; id <= nodes.count(); id++) {
-      log.resources.add(resources.of(id));
+    try {
+      for (int id = 1; id <= nodes.count(); id++) {
+        log.resources.add(resources.of(id));
+      }
+    } catch (IllegalStateException | IOException e) {
+      // A node has just exited. The run must go on, so that it is counted.
+      report("  no sample of the resources: " + e.getMessage());
     }
     log.end = System.nanoTime();
   }

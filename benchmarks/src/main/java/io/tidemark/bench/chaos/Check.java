@@ -4,7 +4,7 @@ package io.tidemark.bench.chaos;
 public enum Check {
   LOST("lost", "acknowledged, and lost"),
   DUPLICATES("duplicates", "stored twice"),
-  REORDERED("reordered", "stored out of order"),
+  REORDERED("reordered", "stored or delivered out of order"),
   UNEXPECTED("unexpected", "read, but aborted or not in the log"),
   MISSED("missed", "never delivered to the consumer"),
   PARTIAL("partial", "transactions in only some partitions"),

@@ -39,7 +39,7 @@ final class NativeLoad implements Load {
     reader =
         Consumer.plainSource(
                 NumberedTopic.consumerSettings(cluster), Subscriptions.assignmentFromEarliest(all))
-            .toMat(Sink.foreach(topic::delivered), Consumer::createDrainingControl)
+            .toMat(Sink.foreach(topic::deliveredOnce), Consumer::createDrainingControl)
             .run(cluster.system());
   }
 

@@ -9,6 +9,7 @@ import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicDescription;
@@ -19,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
@@ -80,16 +82,29 @@ final class NumberedTopic {
     int number = history(partition).next();
     producer
         .send(record(partition, number))
-        .thenAccept(
-            written -> {
-              history(partition).acknowledged(number, written.offset());
-              onAcknowledged.accept(sentAt);
+        .whenComplete(
+            (written, failure) -> {
+              if (failure == null) {
+                history(partition).acknowledged(number, written.offset());
+                onAcknowledged.accept(sentAt);
+              } else if (isDefinite(failure)) {
+                history(partition).aborted(number);
+              }
             });
   }
 
-  /** Returns whether this is its first delivery. */
-  boolean delivered(ConsumerRecord<String, String> record) {
-    return history(record.partition()).delivered(Integer.parseInt(record.key()), record.offset());
+  private static boolean isDefinite(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof ProducerException it && !it.mayBeWritten();
+  }
+
+  void delivered(ConsumerRecord<String, String> record) {
+    history(record.partition()).delivered(Integer.parseInt(record.key()), record.offset());
+  }
+
+  /** For a consumer that is never restarted, and so must get each record once, in order. */
+  void deliveredOnce(ConsumerRecord<String, String> record) {
+    history(record.partition()).deliveredOnce(Integer.parseInt(record.key()), record.offset());
   }
 
   /** Call it when the producer has ended, while the consumer still runs. */

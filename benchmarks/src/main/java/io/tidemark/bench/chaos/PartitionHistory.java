@@ -23,6 +23,7 @@ final class PartitionHistory {
 
   private int sent;
   private int highestStored = -1;
+  private long lastDeliveredOffset = -1;
 
   /** Anomalies go to the findings as soon as they show. */
   PartitionHistory(String name, Findings findings) {
@@ -44,17 +45,25 @@ final class PartitionHistory {
     place(number, offset);
   }
 
+  /** Also for a record of which the producer says that it was not written. */
   synchronized void aborted(int number) {
     aborted.set(number);
   }
 
-  /** Returns whether this is its first delivery. A consumer may get a record again. */
-  synchronized boolean delivered(int number, long offset) {
-    if (!place(number, offset) || delivered.get(number)) {
-      return false;
+  /** A consumer of a group may get a record again. */
+  synchronized void delivered(int number, long offset) {
+    if (place(number, offset)) {
+      delivered.set(number);
     }
-    delivered.set(number);
-    return true;
+  }
+
+  /** The same for a consumer whose offsets must rise. */
+  synchronized void deliveredOnce(int number, long offset) {
+    if (offset <= lastDeliveredOffset) {
+      report(Check.REORDERED, number, offset);
+    }
+    lastDeliveredOffset = Math.max(lastDeliveredOffset, offset);
+    delivered(number, offset);
   }
 
   /** Call it at the end, for each record of the log, in order. */

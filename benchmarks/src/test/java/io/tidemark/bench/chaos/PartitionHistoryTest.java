@@ -51,6 +51,17 @@ class PartitionHistoryTest {
   }
 
   @Test
+  void a_consumer_that_is_never_restarted_must_not_go_back() {
+    storeAndDeliver(0);
+    history.deliveredOnce(0, 0);
+    assertEquals(Set.of(), failedChecks());
+
+    history.deliveredOnce(0, 0);
+
+    assertEquals(Set.of(Check.REORDERED), failedChecks());
+  }
+
+  @Test
   void a_delivered_record_that_was_truncated_is_unexpected() {
     history.delivered(1, 1);
     storeAndDeliver(0, 2);
