@@ -69,8 +69,13 @@ public interface ReplicatedState {
     return () -> {};
   }
 
-  /** Called about every 50 ms on the leader, and at least twice a second on followers. */
+  /** Called every second, and on a leader every 50 ms while it is in use or {@link #isDueSoon}. */
   default void timePassed() {}
+
+  /** Returns whether {@link #timePassed} may have work within the next two seconds. */
+  default boolean isDueSoon() {
+    return false;
+  }
 
   /** False makes the controller prefer other replicas as leaders (M4). */
   default boolean isHealthy() {

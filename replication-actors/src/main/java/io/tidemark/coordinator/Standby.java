@@ -24,6 +24,11 @@ public final class Standby implements CoordinatorCore {
   private static final int LEADER_TICK_MS = 50;
   private static final int FOLLOWER_TICK_MS = 250;
 
+  /** After a second without requests and records, so that idle partitions cost little. */
+  private static final int IDLE_TICK_MS = 1_000;
+
+  private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
+
   /** For a moment after a new epoch, because the replica may learn of it later than this core. */
   private static final int FAST_TICK_MS = 10;
 
@@ -70,7 +75,9 @@ public final class Standby implements CoordinatorCore {
   private boolean mayDiverge;
 
   private long fastUntil;
+  private long busyUntil;
   private long nextSecond;
+  private long limitAgainAt;
   private long compactionLimit;
 
   /**
@@ -97,6 +104,8 @@ public final class Standby implements CoordinatorCore {
     }
     boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
     boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
+    // Its replica may have restarted, which changes the partition's state.
+    limitAgainAt = newer.equals(partition) ? limitAgainAt : calls.now + SECOND;
     calls.image = image;
     partition = newer;
     if (log == null) {
@@ -127,6 +136,7 @@ public final class Standby implements CoordinatorCore {
   @Override
   public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
     SessionRequest request = (SessionRequest) asked;
+    busyUntil = calls.now + SECOND;
     String problem = problemOf(request);
     Kind kind = request.kind();
     if (problem != null) {
@@ -154,7 +164,9 @@ public final class Standby implements CoordinatorCore {
 
   @Override
   public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+    long before = log.applied();
     calls.answered(requestId, response);
+    busyUntil = log.applied() == before ? busyUntil : calls.now + SECOND;
     return advance(false);
   }
 
@@ -171,7 +183,8 @@ public final class Standby implements CoordinatorCore {
     reads.timePassed();
     long limit = log.state.compactionLimit(log.applied());
     // Also repeated, because a replica forgets it when it restarts.
-    if (limit != compactionLimit || calls.now >= nextSecond) {
+    if (limit != compactionLimit || calls.now >= limitAgainAt) {
+      limitAgainAt = calls.now + REPEAT_LIMIT_NANOS;
       compactionLimit = limit;
       calls.limitCompaction(setup.partition(), limit);
     }
@@ -241,6 +254,15 @@ public final class Standby implements CoordinatorCore {
       return FAST_TICK_MS;
     }
     boolean leads = partition != null && partition.leader() == setup.self();
+    boolean isIdle =
+        log != null
+            && calls.now >= busyUntil
+            && log.isCaughtUp()
+            && (!leads || leader != null && leader.isIdle())
+            && !log.state.isDueSoon();
+    if (isIdle) {
+      return IDLE_TICK_MS;
+    }
     return leads ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
   }
 

@@ -75,6 +75,11 @@ final class StandbyLeader {
     return sessions != null && !stopped;
   }
 
+  /** Returns whether it leads, and no answer or record waits. */
+  boolean isIdle() {
+    return isActive() && asks.isEmpty() && log.nextOffset() == applied.applied();
+  }
+
   boolean isStopped() {
     return stopped;
   }

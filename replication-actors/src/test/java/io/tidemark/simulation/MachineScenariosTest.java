@@ -492,6 +492,23 @@ class MachineScenariosTest {
   }
 
   @Test
+  void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
+    start();
+    await(caller.command(ID, "start", " t 10300"));
+    long due = sim.now + 10_300 * MS;
+    pass(2_000);
+    List<StandbyShell> all =
+        sim.nodes().stream().map(it -> it.broker().standby(partition)).toList();
+    all.forEach(it -> it.ticks = 0);
+
+    pass(5_000);
+    all.forEach(it -> assertTrue(it.ticks <= 6, it.ticks + " ticks"));
+
+    sim.machines.until(() -> committed().endsWith("fa2,"));
+    assertTrue(sim.now - due < 100 * MS);
+  }
+
+  @Test
   void a_lone_command_takes_one_append_and_a_read_none() {
     start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
     int before = leader().log(partition).batches().size();

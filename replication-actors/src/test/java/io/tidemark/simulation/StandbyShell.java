@@ -17,6 +17,8 @@ final class StandbyShell {
   /** Null before the first tick. */
   StandbyStatus status;
 
+  int ticks;
+
   /** Of the newest state. */
   StateHost host;
 
@@ -59,6 +61,7 @@ final class StandbyShell {
   private void ticked(StandbyStatus newer) {
     boolean wasLoaded = isLoaded();
     status = newer;
+    ticks++;
     if (newer.state() instanceof MachinesStatus) {
       broker.node().sim.machines.ticked(broker.node(), newer);
     }

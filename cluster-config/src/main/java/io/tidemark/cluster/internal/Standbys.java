@@ -222,7 +222,7 @@ public final class Standbys implements NodeObserver {
     if (!status.loaded()) {
       return Duration.ZERO;
     }
-    return status.leads() ? Duration.ofDays(365) : Duration.ofSeconds(2);
+    return status.leads() ? Duration.ofDays(365) : Duration.ofSeconds(3);
   }
 
   private void stop(PartitionId partition) {

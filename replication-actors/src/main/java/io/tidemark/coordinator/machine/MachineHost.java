@@ -23,6 +23,7 @@ import java.util.function.Consumer;
  */
 public final class MachineHost<S> implements ReplicatedState {
   private static final int MAX_TIMERS_AT_ONCE = 2_000;
+  private static final long SOON_MS = 2_000;
   private static final long POSTPONE_NANOS = 1_000_000_000;
 
   /** At least what the log adds to an event, besides its key and type. */
@@ -331,6 +332,12 @@ public final class MachineHost<S> implements ReplicatedState {
     if (log == ofEpoch && timers.isCurrent(due) && !log.isBusy()) {
       fire(due);
     }
+  }
+
+  @Override
+  public boolean isDueSoon() {
+    return log != null
+        && timers.isAnyDue(host.now() + SOON_MS * 1_000_000, log.timestamp() + SOON_MS);
   }
 
   @Override

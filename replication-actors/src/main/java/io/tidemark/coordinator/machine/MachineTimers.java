@@ -125,6 +125,11 @@ final class MachineTimers {
         .toList();
   }
 
+  boolean isAnyDue(long now, long wallClockMs) {
+    return !byDelay.isEmpty() && byDelay.first().at() <= now
+        || !byTime.isEmpty() && byTime.first().at() <= wallClockMs;
+  }
+
   /** Returns false after a command has cancelled or replaced the timer. */
   @SuppressWarnings("ReferenceEquality") // An equal timer that was started later is not due yet.
   boolean isCurrent(Stored stored) {

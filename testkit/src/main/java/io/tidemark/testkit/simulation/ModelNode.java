@@ -29,6 +29,9 @@ final class ModelNode {
   private static final int MAX_SKEW_MS = 200;
   private static final int MIN_TICK_MS = 50;
 
+  /** An idle standby ticks seldom, and no input shortens a tick here. */
+  private static final int MAX_TICK_MS = 250;
+
   /** The ways out of a node. */
   interface Network {
     void produce(ProduceRequest request, Consumer<? super Response> answer);
@@ -86,7 +89,7 @@ final class ModelNode {
     if (process == own) {
       input(own, Standby::timePassed);
       // Shorter ticks would only speed up a fail-over, and take most of the real time.
-      time.after(Math.max(MIN_TICK_MS, own.tickMs()) * MS, () -> tick(own));
+      time.after(Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, own.tickMs())) * MS, () -> tick(own));
     }
   }
 
