@@ -73,6 +73,12 @@ final class BrokerRegistration {
           id,
           known.epoch());
     }
+    if (request.withoutStorage() && !changes.image().partitionsOn(id).isEmpty()) {
+      return refuse(
+          ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+          "broker %d has replicas, so it cannot run without storage; drain it first, or remove this node's id from its settings",
+          id);
+    }
     if (known != null) {
       changes.fence(Set.of(id), request.clean() && sameData);
       request.lost().stream()

@@ -98,7 +98,7 @@ public final class Planner {
   private void replace(PartitionId id, Purpose purpose) {
     PartitionState state = image.partition(id);
     List<Integer> before = Assignment.of(state).target();
-    // A new target would drop an added replica at once. If it is in sync, it leaves in a later
+    // A new target would drop an added replica immediately. If it is in sync, it leaves in a later
     // move.
     List<Integer> leaving =
         before.stream()

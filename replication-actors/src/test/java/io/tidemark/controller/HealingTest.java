@@ -287,6 +287,29 @@ class HealingTest {
   }
 
   @Test
+  void a_node_without_storage_gets_nothing_takes_no_id_with_replicas_and_is_forgotten() {
+    cluster.vote(1, 2, 3);
+    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
+    cluster.beat(4);
+    create("orders", 8, 3);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+    settle();
+
+    assertEquals(List.of(0), replicasOn(4));
+    assertEquals(List.of(1, 2, 3), voters());
+    assertEquals(Map.of(Obstacle.NO_NODE, 8), waiting());
+    assertEquals(
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+        cluster.error(
+            BrokerFixtures.withoutStorage(ControllerFixture.registration(3, 2, true, 33))));
+
+    cluster.die(4);
+    cluster.heal();
+    assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
+  }
+
+  @Test
   void a_voter_with_a_new_directory_votes_again_also_if_the_controller_changes_midway() {
     cluster.vote(1, 2, 3);
     cluster.die(3);

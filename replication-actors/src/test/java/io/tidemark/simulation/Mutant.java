@@ -83,7 +83,7 @@ enum Mutant {
   MODES_FORGOTTEN(HealingMutants.ModesForgotten::new, Profile.OPERATIONS),
   RECOVERY_WITHOUT_LEAP(HealingMutants.RecoveryWithoutLeap::new, Profile.OPERATIONS),
   RECOVERY_TRUSTS_ISR(HealingMutants.RecoveryTrustsIsr::new, Profile.OPERATIONS),
-  UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new, Profile.OPERATIONS),
+  UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new),
   LATE_REGISTRATION_ACCEPTED(FailoverMutants.LateRegistration::new, Profile.LINKS),
   LATE_REVOCATION_ACCEPTED(FailoverMutants.LateRevocation::new, Profile.LINKS),
   CONTROLLER_COUNTS_OWN_PAUSE(FailoverMutants.OwnPauseCounts::new, Profile.LINKS),

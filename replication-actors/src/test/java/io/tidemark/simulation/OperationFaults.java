@@ -33,7 +33,7 @@ final class OperationFaults {
           "fault-join",
           "fault-drain",
           "fault-die-for-good",
-          "fault-forced-recovery",
+          "quorum-recovered",
           "old-copy-noticed",
           "generation-learned",
           "voter-healed");
@@ -60,7 +60,7 @@ final class OperationFaults {
       case DRAIN -> drain(node, salt);
       case DIE_FOR_GOOD -> die(node, salt);
       case RETURN_FROM_OLD_COPY -> copyDisk(node, salt);
-      case FORCED_RECOVERY -> recover(node, salt);
+      case FORCED_RECOVERY -> recoverLater(node, salt);
       default -> throw new IllegalArgumentException(kind.toString());
     };
   }
@@ -97,7 +97,8 @@ final class OperationFaults {
   }
 
   private boolean copyDisk(Node node, SeededRandom salt) {
-    if (!node.isUp() || node.isOldCopy) {
+    // A copy of a single voter elects itself, before any other node can tell it.
+    if (!node.isUp() || node.isOldCopy || node.metadata().state().voters().size() == 1) {
       return false;
     }
     restoreLater(
@@ -148,6 +149,23 @@ final class OperationFaults {
           }
           restore.run();
         });
+  }
+
+  /** The survivor is cut off first, so that it misses records and decisions. */
+  private boolean recoverLater(Node survivor, SeededRandom salt) {
+    long nanos = salt.below(1_500 * MS);
+    sim.network.isolate(survivor.id, nanos);
+    sim.scheduler.add(
+        sim.now + nanos,
+        Scheduler.Kind.FAULT,
+        survivor.id,
+        "a forced recovery",
+        () -> {
+          if (!sim.faults.isHealed() && recover(survivor, salt)) {
+            sim.coverage.count("quorum-recovered");
+          }
+        });
+    return true;
   }
 
   /** All nodes stop, some lose their disks, and the others return as they were. */

@@ -84,6 +84,7 @@ class UsageTest {
         "log dump / --from 3 --to 2 | --from 3 is above --to 2",
         "log dump / --from-offset 3 --to-offset 2 | --from-offset 3 is above --to-offset 2",
         "node | Missing required",
+        "node --id 1 --port 1 --seed h:1 | --dir is missing",
         "node --id 1 --dir d --port 0 --seed h:1 | --port 0; allowed: 1 to 65535",
         "node --id 1 --dir d --port 70000 --seed h:1 | --port 70000; allowed: 1 to 65535",
         "node --id -1 --dir d --port 1 --seed h:1 | tidemark.broker.id is -1; allowed: 0 to",

@@ -46,14 +46,16 @@ import picocli.CommandLine.ParameterException;
 final class NodeCommand implements Callable<Integer> {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
 
-  @Option(names = "--id", required = true, description = "The broker's id, from 0.")
-  private int id;
+  @Option(names = "--id", description = "The broker's id, from 0. Required with storage.")
+  private Integer id;
 
   @Option(
       names = "--dir",
-      required = true,
-      description = "Where the node keeps everything; made when missing.")
+      description = "Where the node keeps everything; made when missing. Required with storage.")
   private Path dir;
+
+  @Option(names = "--no-storage", description = "The node gets no replicas and no vote.")
+  private boolean noStorage;
 
   @Option(names = "--port", required = true, description = "The port of its actor system.")
   private int port;
@@ -105,9 +107,8 @@ final class NodeCommand implements Callable<Integer> {
     endWithParent();
     while (runOnce(settings)) {
       System.out.println(
-          "Node "
-              + id
-              + " starts again, because the other nodes gave it up, or most of them are down");
+          (id == null ? "The node" : "Node " + id)
+              + " starts again, because the other nodes gave it up, most of them are down, or its directory is outdated");
     }
     return 0;
   }
@@ -174,9 +175,20 @@ final class NodeCommand implements Callable<Integer> {
 
   private Config settings() {
     Map<String, Object> own = new HashMap<>();
-    own.put("tidemark.broker.id", id);
+    if (noStorage) {
+      own.put("tidemark.broker.storage", false);
+    } else if (id == null || dir == null) {
+      throw wrong(
+          (id == null ? "--id" : "--dir")
+              + " is missing; only a node with --no-storage needs none");
+    }
+    if (id != null) {
+      own.put("tidemark.broker.id", id);
+    }
+    if (dir != null) {
+      own.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
+    }
     own.put("tidemark.broker.rack", rack);
-    own.put("tidemark.storage.directory", dir.toAbsolutePath().toString());
     own.put("akka.remote.artery.canonical.port", checkPort("--port", port));
     own.put("akka.remote.artery.canonical.hostname", host);
     if (insecure) {

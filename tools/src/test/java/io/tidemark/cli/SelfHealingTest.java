@@ -11,6 +11,7 @@ import io.tidemark.cluster.LocalCluster;
 import io.tidemark.cluster.NumberedRecords;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.QuorumDescription;
 import io.tidemark.journal.Storage;
 import io.tidemark.journal.directory.DirectoryIdentity;
@@ -19,12 +20,18 @@ import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.management.watch.NodeReporter;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.RuntimeSettings;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.SettingsOwner;
+import io.tidemark.security.Caller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -87,6 +94,16 @@ class SelfHealingTest {
           Storage.get(cluster.node(voter.brokerId())).directory().directoryId(),
           voter.directoryId());
     }
+  }
+
+  /** Sets the rate of all brokers, as {@code kafka-configs} does. */
+  private void throttle(Map<String, String> rate) {
+    var change =
+        new ControllerRequest.AlterSettings(
+            SettingsOwner.ALL_BROKERS, rate, List.of(RuntimeSettings.FOLLOWER_RATE), false);
+    CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
+    Node.of(cluster.node(3)).broker().control(Caller.APPLICATION, change, answer::complete);
+    assertEquals(ErrorCode.NONE, await(answer).error());
   }
 
   /** The node ends its actor system, and a supervisor starts it again. */
@@ -173,7 +190,13 @@ class SelfHealingTest {
       cluster.awaitAssert(() -> assertTrue(load.count() > started + 200));
       load.report("before the moves");
 
+      throttle(Map.of(RuntimeSettings.FOLLOWER_RATE, "1"));
       await(admin.resumeMoves());
+      awaitStatus(3, "The new replicas still lack");
+      int throttled = load.count();
+      cluster.awaitAssert(() -> assertTrue(load.count() > throttled + 100));
+      assertTrue(ClusterHealth.moving(imageOn(3)) > 10, "the throttle holds no move back");
+      throttle(Map.of());
       cluster.awaitAssert(
           () -> {
             for (int id = 1; id <= 5; id++) {
