@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.pcollections.HashTreePSet;
 
 /**
@@ -33,11 +34,20 @@ final class Loads {
   private final Map<OfTopic, Integer> byTopic = new HashMap<>();
   private final Set<PartitionId> moved = new HashSet<>();
 
+  /** The nodes with offline replicas. Their disks may not work. */
+  private final Set<Integer> sick = new HashSet<>();
+
   Loads(MetadataImage image) {
     this.image = image;
     this.nodes = image.activeBrokers().stream().filter(Broker::eligible).map(Broker::id).toList();
     this.hasRacks = racksOf(nodes) > 1;
-    image.partitions().forEach((id, state) -> add(id, Assignment.of(state).target(), 1));
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              add(id, Assignment.of(state).target(), 1);
+              sick.addAll(state.offline());
+            });
   }
 
   private void add(PartitionId id, List<Integer> target, int count) {
@@ -69,17 +79,33 @@ final class Loads {
 
   /** Only a partition that is whole and at rest moves without need. */
   boolean isMovable(PartitionId id) {
+    return isAtRest(id)
+        && image.partition(id).isr().size() == image.partition(id).replicas().size();
+  }
+
+  private boolean isAtRest(PartitionId id) {
     PartitionState state = image.partition(id);
     return !state.pinned()
         && !isMoved(id)
         && !Assignment.of(state).isInProgress()
-        && state.isr().size() == state.replicas().size()
         && nodes.containsAll(state.replicas());
   }
 
-  List<PartitionId> movableOn(int node) {
-    return image.assignments().getOrDefault(node, HashTreePSet.empty()).stream()
-        .filter(this::isMovable)
+  private Stream<PartitionId> on(int node) {
+    return image.assignments().getOrDefault(node, HashTreePSet.empty()).stream();
+  }
+
+  /** A full node falls out of sync, so only the other replicas must be in sync. */
+  List<PartitionId> removableFrom(int node) {
+    return on(node)
+        .filter(
+            id -> {
+              PartitionState state = image.partition(id);
+              return isAtRest(id)
+                  && state.leader() != PartitionState.NO_LEADER
+                  && state.replicas().stream()
+                      .allMatch(it -> it == node || state.isr().contains(it));
+            })
         .toList();
   }
 
@@ -106,7 +132,9 @@ final class Loads {
   }
 
   private boolean mayTake(List<Integer> target, int node) {
-    return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
+    return !target.contains(node)
+        && !sick.contains(node)
+        && image.nodes().of(node).disk() == NodeState.Disk.FREE;
   }
 
   /** Each such move lowers the sum of the squared loads, so the moves come to an end. */
@@ -124,7 +152,7 @@ final class Loads {
     List<Integer> rising = nodes.stream().sorted(Comparator.comparingInt(this::of)).toList();
     for (int i = rising.size() - 1; i > 0 && of(rising.get(i)) - of(rising.get(0)) >= 2; i--) {
       int from = rising.get(i);
-      List<PartitionId> movable = movableOn(from);
+      List<PartitionId> movable = on(from).filter(this::isMovable).toList();
       for (int to : rising.subList(0, i)) {
         Optional<Move> move =
             movable.stream()

@@ -87,7 +87,8 @@ public final class Planner {
     shedding.addAll(state.removing());
     if (state.leader() == PartitionState.NO_LEADER) {
       await(Obstacle.NO_LEADER, 1);
-    } else if (target.stream().allMatch(id -> image.brokers().get(id).eligible())) {
+    } else if (target.stream()
+        .allMatch(id -> image.brokers().get(id).eligible() && !state.offline().contains(id))) {
       progressing++;
     } else {
       await(Obstacle.NODE_DOWN, 1);
@@ -150,7 +151,7 @@ public final class Planner {
     if (image.nodes().of(node).disk() != NodeState.Disk.FULL || shedding.contains(node)) {
       return;
     }
-    for (PartitionId id : loads.movableOn(node)) {
+    for (PartitionId id : loads.removableFrom(node)) {
       Optional<List<Integer>> target =
           loads
               .withSuccessor(replicasOf(id), node)

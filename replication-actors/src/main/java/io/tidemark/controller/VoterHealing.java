@@ -127,6 +127,7 @@ final class VoterHealing {
             .map(Broker::rack)
             .toList();
     return candidates(voters, image)
+        .filter(it -> image.nodes().of(it.id()).disk() != NodeState.Disk.FULL)
         .min(Comparator.comparingInt(it -> Collections.frequency(racks, it.rack())));
   }
 

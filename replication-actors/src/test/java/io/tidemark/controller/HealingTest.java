@@ -276,6 +276,39 @@ class HealingTest {
   }
 
   @Test
+  void a_full_node_that_has_fallen_out_of_sync_loses_its_replica_and_gets_no_vote() {
+    PartitionId orders = cluster.create("orders", 3, Map.of());
+    int leader = cluster.state(orders).leader();
+    int full = leader % 3 + 1;
+    cluster.vote(leader);
+    cluster.start(4);
+    cluster.propose(orders, List.of(leader, 6 - leader - full));
+    succeeds(new ReportDisk(full, NodeState.Disk.FULL));
+    cluster.heal();
+    assertEquals(List.of(full), cluster.state(orders).removing());
+
+    succeeds(new ReportDisk(6 - leader - full, NodeState.Disk.FULL));
+    succeeds(new DrainBroker(leader));
+    settle();
+    assertEquals(List.of(4), voters());
+  }
+
+  @Test
+  void moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting() {
+    create("orders", 200, 3);
+    cluster.start(4);
+    healAfter(BALANCE_AFTER);
+    succeeds(
+        new ControllerRequest.ReportReplicas(
+            4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
+    cluster.start(5);
+
+    healAfter(BALANCE_AFTER);
+
+    assertEquals(List.of(MovePlan.MAX_MOVES, MovePlan.MAX_MOVES), replicasOn(4, 5));
+  }
+
+  @Test
   void replicas_spread_over_a_new_rack_and_balance_does_not_undo_that() {
     IntStream.of(1, 2, 3).forEach(id -> startInRack(id, "a"));
     create("orders", 12, 2);

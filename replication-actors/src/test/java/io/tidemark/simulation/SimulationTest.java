@@ -203,6 +203,7 @@ class SimulationTest {
    */
   private static final Map<Mutant, Long> TRY_FIRST =
       Map.ofEntries(
+          Map.entry(Mutant.GENERATION_IGNORED, 15L),
           Map.entry(Mutant.NAIVE_EPOCH_LOOKUP, 15L),
           Map.entry(Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 2538L),
           Map.entry(Mutant.REFUSED_PROPOSAL_FORGOTTEN, 244L),
