@@ -137,6 +137,14 @@ public final class QuorumCore {
     }
   }
 
+  /**
+   * Returns whether too many inputs wait for the disk. A further request would never be answered,
+   * so the caller must not remember its sender.
+   */
+  public boolean dropsInputs() {
+    return waiting.size() >= MAX_WAITING;
+  }
+
   private boolean isListening() {
     return !roles.voteStore.isPending()
         && roles.state != QuorumState.STOPPED

@@ -143,6 +143,17 @@ class LeadingTest {
   }
 
   @Test
+  void a_member_whose_log_stays_failed_says_when_it_drops_further_requests() {
+    LoneMember leader = LoneMember.leading();
+    leader.give(new QuorumInput.LogFailed());
+    for (int i = 0; i < 10_000; i++) {
+      assertFalse(leader.core.dropsInputs());
+      leader.give(fetched(2, directory(2), 1));
+    }
+    assertTrue(leader.core.dropsInputs());
+  }
+
+  @Test
   void a_truncation_below_the_high_watermark_is_fatal() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3), records(5, 0, 5, 4));
     FetchResponse diverging = FetchResponse.of(2, 0, 3, 5).divergingAt(4, 2);

@@ -236,6 +236,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onAsk(ReplicaMessage.Ask ask) {
+    if (quorum.dropsInputs()) {
+      return this;
+    }
     long token =
         pendingRequests.<ReplicaResponse>remember(
             response -> ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response)));
@@ -243,6 +246,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onVote(ReplicaMessage.Vote vote) {
+    if (quorum.dropsInputs()) {
+      return this;
+    }
     long token =
         pendingRequests.<VoteResponse>remember(
             response -> vote.replyTo().tell(new ReplicaMessage.VoteReply(response)));
@@ -250,6 +256,9 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onHello(ReplicaMessage.Hello hello) {
+    if (quorum.dropsInputs()) {
+      return this;
+    }
     long token =
         pendingRequests.<HelloResponse>remember(
             response ->
