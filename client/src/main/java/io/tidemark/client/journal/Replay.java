@@ -118,7 +118,7 @@ public final class Replay {
     return events;
   }
 
-  /** A deletion that a purge has overtaken must not hide the events of the new history. */
+  /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
   static long deletedBy(Record record) {
     return !JournalRecord.isEvents(record.value())
             && JournalRecord.decode(record.value()) instanceof JournalRecord.EventsDeleted it

@@ -13,6 +13,7 @@ import io.tidemark.coordinator.journal.JournalState;
 import io.tidemark.journal.CheckpointFile;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.JournalCommand;
 import io.tidemark.protocol.JournalCommand.Result;
@@ -32,12 +33,15 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The replicated journal on a node. The first call creates its topic. Every node runs its replicas
  * once the topic exists, whether or not it has entities.
  */
 public final class NodeJournal implements Streams, NodeObserver {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeJournal.class);
   private static final int MAX_BYTES = 512 << 10;
   private static final long CHECKPOINT_BYTES = 16 << 20;
 
@@ -77,8 +81,15 @@ public final class NodeJournal implements Streams, NodeObserver {
    * @param registered before it, the metadata may lack the topic although it exists
    */
   void startAfter(CompletionStage<?> registered) {
-    needed.runAfterBothAsync(
-        registered, this::host, system.dispatchers().lookup(DispatcherSelector.blocking()));
+    needed
+        .runAfterBothAsync(
+            registered, this::host, system.dispatchers().lookup(DispatcherSelector.blocking()))
+        .exceptionally(
+            failure -> {
+              LOG.error(
+                  "Node {} cannot start its replicas of the journal; restart it", self, failure);
+              return null;
+            });
   }
 
   @Override
@@ -135,6 +146,14 @@ public final class NodeJournal implements Streams, NodeObserver {
 
   private CompletionStage<ByteBuffer> call(
       SessionRequest.Kind kind, int partition, ByteBuffer body) {
+    Topic topic = broker.image().topicsByName().get(TopicName.JOURNAL);
+    if (topic != null && topic.partitions() != TopicName.JOURNAL_PARTITIONS) {
+      String text =
+          "somebody has created the topic %s with %d partitions instead of %d. Delete it, and restart the nodes"
+              .formatted(topic.name(), topic.partitions(), TopicName.JOURNAL_PARTITIONS);
+      return CompletableFuture.failedFuture(
+          new JournalException(ErrorCode.INVALID_PARTITIONS, text));
+    }
     CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
     SessionCall.Callback callback =
         new SessionCall.Callback() {
