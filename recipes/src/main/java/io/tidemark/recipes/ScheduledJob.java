@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ScheduledJob {
   private static final Logger LOG = LoggerFactory.getLogger(ScheduledJob.class);
+  private static final String MAP = "tidemark.jobs";
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
@@ -51,6 +53,11 @@ public final class ScheduledJob {
   private final ReplicatedMap<Long> doneUntil;
 
   private volatile Cancellable atShutdown = Cancellable.alreadyCancelled();
+
+  /** The claim of a round whose run has not begun. Either that run or {@link #stop} takes it. */
+  private final AtomicReference<@Nullable FencedLock> queued = new AtomicReference<>();
+
+  private volatile boolean hasWarnedOfClock;
   private volatile boolean stopped;
   private volatile CompletionStage<?> round = completedFuture(Done.done());
 
@@ -61,7 +68,7 @@ public final class ScheduledJob {
     this.schedule = Objects.requireNonNull(schedule, "schedule");
     this.job = Objects.requireNonNull(job, "job");
     this.executor = locks.system.executionContext();
-    this.doneUntil = ReplicatedMap.of(locks.machines, "tidemark.jobs", Long.class);
+    this.doneUntil = ReplicatedMap.of(locks.machines, MAP, Long.class);
   }
 
   /**
@@ -88,11 +95,19 @@ public final class ScheduledJob {
   public CompletionStage<Done> stop() {
     stopped = true;
     atShutdown.cancel();
+    leaveQueue();
     return round.handle((result, failure) -> Done.done());
   }
 
+  private void leaveQueue() {
+    FencedLock lock = queued.getAndSet(null);
+    if (lock != null) {
+      lock.release();
+    }
+  }
+
   private String lockName() {
-    return "tidemark.jobs." + Objects.requireNonNull(name, "name");
+    return MAP + "." + Objects.requireNonNull(name, "name");
   }
 
   private void checkAfter(Duration delay) {
@@ -115,7 +130,7 @@ public final class ScheduledJob {
         .whenComplete(
             (delay, failure) -> {
               done.complete(Done.done());
-              if (failure != null) {
+              if (failure != null && !stopped) {
                 LOG.warn("Cannot schedule job '{}'; retrying: {}", name, failure.getMessage());
               }
               checkAfter(failure == null ? delay : RETRY);
@@ -128,31 +143,53 @@ public final class ScheduledJob {
     if (last.isEmpty()) {
       return doneUntil.putIfAbsent(name, now.toEpochMilli()).thenApply(it -> Duration.ZERO);
     }
-    Instant due = schedule.nextAfter(Instant.ofEpochMilli(last.get().value()));
+    Instant recorded = Instant.ofEpochMilli(last.get().value());
+    warnIfAhead(recorded, now);
+    Instant due = schedule.nextAfter(recorded);
     if (now.isBefore(due)) {
       return completedFuture(
           due.isAfter(now.plus(LONGEST_WAIT)) ? LONGEST_WAIT : Duration.between(now, due));
     }
     FencedLock lock = locks.acquire(lockName(), TIME_TO_LIVE);
+    queued.set(lock);
+    if (stopped) {
+      leaveQueue();
+    }
     return lock.granted()
         .thenCompose(token -> doneUntil.get(name))
         .thenComposeAsync(
             current ->
-                current.equals(last) && lock.isHeld() && !stopped
+                queued.compareAndSet(lock, null) && current.equals(last) && lock.isHeld()
                     ? run(new Run(due, lock), last.get().revision())
                     : completedFuture(Duration.ZERO),
             executor)
         .whenComplete((delay, failure) -> lock.release());
   }
 
+  private void warnIfAhead(Instant recorded, Instant now) {
+    boolean isAhead = recorded.isAfter(now.plus(LONGEST_WAIT));
+    if (isAhead && !hasWarnedOfClock) {
+      LOG.warn(
+          "Job '{}' last ran at {}, which is in the future, so it does not run until then. Check the nodes' clocks. To run it earlier, remove its name from the map '{}'",
+          name,
+          recorded,
+          MAP);
+    }
+    hasWarnedOfClock = isAhead;
+  }
+
+  /** A run without its lock may have stopped halfway, so it is not recorded. */
   private CompletionStage<Duration> run(Run run, long revision) {
     // Rounded up, so that a due time between two milliseconds is not due again.
     long until = Math.max(System.currentTimeMillis(), run.due().plusNanos(999_999).toEpochMilli());
     return completedFuture(run)
         .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
         .handle((done, failure) -> logged(run, failure))
-        .thenCompose(done -> doneUntil.compareAndSet(name, revision, until))
-        .thenApply(recorded -> Duration.ZERO);
+        .thenCompose(
+            done ->
+                run.lock().isHeld()
+                    ? doneUntil.compareAndSet(name, revision, until).thenApply(it -> Duration.ZERO)
+                    : completedFuture(RETRY));
   }
 
   private Done logged(Run run, @Nullable Throwable failure) {
