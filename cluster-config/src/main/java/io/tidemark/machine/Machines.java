@@ -86,6 +86,9 @@ public final class Machines implements Extension {
    * each start. It returns at once, also while other nodes are down: calls wait until their machine
    * has a leader. After {@link #connect}, it only prepares calls.
    *
+   * <p>A new topic gets three replicas. It gets fewer, and the nodes warn of it later, if the
+   * cluster has fewer voters and fewer registered nodes at that moment.
+   *
    * @throws IllegalArgumentException when another type with the same name was started here
    */
   public synchronized MachineSet init(MachineType<?, ?> type) {

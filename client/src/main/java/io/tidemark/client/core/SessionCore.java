@@ -84,7 +84,14 @@ public final class SessionCore {
       return;
     }
     SessionCall call = pending.call;
-    Partition partition = partitions.get(call.partitionOf().applyAsInt(partitions.size()));
+    int index = call.partitionOf().applyAsInt(partitions.size());
+    if (index < 0 || index >= partitions.size()) {
+      String reason = "topic '%s' has %d partitions, but the call is for partition %d";
+      pending.fail(
+          ErrorCode.INVALID_PARTITIONS, reason.formatted(setup.topic(), partitions.size(), index));
+      return;
+    }
+    Partition partition = partitions.get(index);
     int maxBytes = partition.link().maxCallBytes();
     if (call.body().remaining() > maxBytes) {
       String reason = "it has %d bytes; allowed: %d".formatted(call.body().remaining(), maxBytes);
@@ -131,6 +138,8 @@ public final class SessionCore {
       }
     } else if (topic.id() == null) {
       unroutedReason = "topic '%s' does not exist; no node has started it".formatted(setup.topic());
+      String deleted = "topic '%s' was deleted; the next start of a node creates it again";
+      partitions.forEach(it -> it.link().setMissing(deleted.formatted(setup.topic())));
     } else {
       if (!topic.id().equals(topicId)) {
         replaceTopic(topic);

@@ -64,6 +64,7 @@ final class SessionLink {
   private int maxBatchBytes;
   private long seen;
   private boolean suspects;
+  private String missing;
   private String lastProblem = "";
 
   SessionLink(PartitionId partition, Wire wire, LongConsumer seenObserver) {
@@ -74,6 +75,7 @@ final class SessionLink {
 
   void described(PartitionState newer, int batchBytes) {
     maxBatchBytes = batchBytes;
+    missing = null;
     PartitionState older = state;
     if (older != null && newer.partitionEpoch() < older.partitionEpoch()) {
       return;
@@ -82,6 +84,11 @@ final class SessionLink {
     if (older != null && newer.leaderEpoch() != older.leaderEpoch() && hasLeader()) {
       flights.forEach(it -> transmit(it, leader()));
     }
+  }
+
+  /** A broker does not know the topic. Requests go on, because its metadata may be old. */
+  void setMissing(String reason) {
+    missing = reason;
   }
 
   /** Also notes that the leader must be looked up, if there is none. */
@@ -173,7 +180,9 @@ final class SessionLink {
   /** Fails a call whose time is up, with the last known reason. Returns whether it has ended. */
   boolean expire(PendingCall call, long now) {
     String problem = lastProblem;
-    if (leader() == PartitionState.NO_LEADER) {
+    if (missing != null) {
+      problem = missing;
+    } else if (leader() == PartitionState.NO_LEADER) {
       problem = "its partition has no leader";
     } else if (problem.isEmpty()) {
       problem = "the leader does not answer; a handler may block, or replicas are missing";

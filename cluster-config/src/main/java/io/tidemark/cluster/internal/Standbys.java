@@ -25,9 +25,11 @@ import io.tidemark.replica.actor.RemoteReplicas;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -72,6 +74,7 @@ public final class Standbys implements NodeObserver {
   private final Map<String, Hosted> hosted = new HashMap<>();
   private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
   private final Map<String, SessionClient> clients = new ConcurrentHashMap<>();
+  private final Set<String> warned = new HashSet<>();
   private MetadataImage image = MetadataImage.EMPTY;
 
   Standbys(ActorSystem<?> system, Parts node) {
@@ -152,8 +155,23 @@ public final class Standbys implements NodeObserver {
         (topic, kind) -> {
           if (image.topicsByName().containsKey(topic)) {
             image.partitionsOf(topic).stream().filter(this::isHere).forEach(it -> tell(it, kind));
+            warnOfFewReplicas(topic);
           }
         });
+  }
+
+  /** A cluster with one voter may have had only one node when the topic was created. */
+  private void warnOfFewReplicas(String topic) {
+    int possible = Math.min(REPLICAS, image.brokers().size());
+    PartitionId first = new PartitionId(image.topicsByName().get(topic).id(), 0);
+    PartitionState state = image.partition(first);
+    if (state != null && state.replicas().size() < possible && warned.add(topic)) {
+      LOG.warn(
+          "Topic {} has {} replicas, although {} nodes could have one. Add replicas to each of its partitions with TidemarkAdmin.reassignPartition",
+          topic,
+          state.replicas().size(),
+          possible);
+    }
   }
 
   private boolean isHere(PartitionId partition) {
