@@ -121,26 +121,28 @@ final class Loads {
     return target.stream().map(id -> id == from ? to : id).toList();
   }
 
-  /** Replaces one replica. It prefers an unused rack, then a node with few replicas. */
+  /**
+   * Replaces one replica. It prefers a sound disk, an unused rack, and few replicas, in this order.
+   */
   Optional<List<Integer>> withSuccessor(List<Integer> target, int from) {
     return nodes.stream()
         .filter(to -> mayTake(target, to))
         .min(
-            Comparator.<Integer>comparingLong(to -> -racksOf(replaced(target, from, to)))
+            Comparator.<Integer, Boolean>comparing(sick::contains)
+                .thenComparingLong(to -> -racksOf(replaced(target, from, to)))
                 .thenComparingInt(this::of))
         .map(to -> replaced(target, from, to));
   }
 
   private boolean mayTake(List<Integer> target, int node) {
-    return !target.contains(node)
-        && !sick.contains(node)
-        && image.nodes().of(node).disk() == NodeState.Disk.FREE;
+    return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
   }
 
   /** Each such move lowers the sum of the squared loads, so the moves come to an end. */
   boolean evensOut(List<Integer> target, int from, int to) {
     return of(from) - of(to) >= 2
         && nodes.contains(to)
+        && !sick.contains(to)
         && mayTake(target, to)
         && (!hasRacks || racksOf(replaced(target, from, to)) >= racksOf(target));
   }

@@ -52,8 +52,7 @@ public record MovePlan(List<Move> moves, int running, Map<Obstacle, Integer> wai
         "half of the nodes or more are down; start them, or drain those that are gone for good"),
     NO_LEADER("the partition has no leader to copy from"),
     NO_NODE("each running, active node already has a replica; add a node"),
-    NO_SPACE(
-        "the disks of all other nodes have failed logs, or are above tidemark.healing.max-disk-usage"),
+    NO_SPACE("the disks of all other nodes are above tidemark.healing.max-disk-usage"),
     NODE_DOWN("a node or its disk is down, and may return"),
     LIMIT("at most " + MAX_MOVES + " moves run at a time");
 

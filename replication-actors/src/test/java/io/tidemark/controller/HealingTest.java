@@ -309,6 +309,21 @@ class HealingTest {
   }
 
   @Test
+  void a_node_with_one_failed_log_takes_a_lost_replica_if_no_other_node_can() {
+    PartitionId orders = cluster.create("orders", 3, Map.of());
+    cluster.start(4);
+    succeeds(new CreateTopic(cluster.topicId(), "own", 1, 1, Map.of(), List.of(List.of(4)), false));
+    succeeds(
+        new ControllerRequest.ReportReplicas(
+            4, cluster.epoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
+    cluster.die(3);
+
+    healAfter(HEAL_AFTER);
+
+    assertEquals(List.of(4), cluster.state(orders).adding());
+  }
+
+  @Test
   void replicas_spread_over_a_new_rack_and_balance_does_not_undo_that() {
     IntStream.of(1, 2, 3).forEach(id -> startInRack(id, "a"));
     create("orders", 12, 2);

@@ -92,6 +92,10 @@ final class Invariants {
     for (Node node : sim.nodes()) {
       Broker broker = newer.brokers().get(node.id);
       Broker before = older.brokers().get(node.id);
+      boolean isKnown = broker != null && broker.directoryId().equals(node.directory());
+      if (!isKnown && newer.nodes().seenOffset(node.directory()) == 0) {
+        node.forgotten();
+      }
       if (broker != null && (before == null || !before.equals(broker))) {
         brokerChanged(node, before, broker);
       }

@@ -35,6 +35,10 @@ final class Liveness {
     }
     for (Node node : sim.nodes()) {
       if (node.isDead) {
+        Broker dead = image.brokers().get(node.id);
+        if (dead != null && !dead.fenced()) {
+          return node + " is dead, but not fenced";
+        }
         continue;
       }
       if (!node.isUp() || node.quorum().image().nextOffset() != image.nextOffset()) {

@@ -59,6 +59,9 @@ final class Node {
   /** Whether its disk went back in time, and still has the old directory ID. */
   boolean isOldCopy;
 
+  /** Whether it was an old copy when the cluster forgot its directory. */
+  private boolean isForgotten;
+
   /** Whether a message of a newer generation has reached it. */
   boolean hasHeardOfRecovery;
 
@@ -372,14 +375,25 @@ final class Node {
     };
   }
 
+  /** The cluster relies on nothing in this directory anymore, so an old copy is as good as any. */
+  void forgotten() {
+    if (isOldCopy) {
+      isForgotten = true;
+      lost = true;
+      isOldCopy = false;
+      sim.invariants.newDisk(directory, metadata);
+    }
+  }
+
   /** The process ends, and its directory gets a new ID. */
   void renew(long newGeneration) {
-    if (newGeneration == generation && !isOldCopy) {
+    if (newGeneration == generation && !isOldCopy && !isForgotten) {
       throw new Violation("50", this + " is taken for an old copy, but is none");
     }
     sim.coverage.count(newGeneration == generation ? "old-copy-noticed" : "generation-learned");
     crash();
     lost |= isOldCopy;
+    isForgotten = false;
     isOldCopy = false;
     generation = newGeneration;
     directory = sim.random.uuid();
