@@ -27,11 +27,9 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-recipes</artifactId>
     </dependency>
-    <!-- For the nodes of "bench entities". -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <!-- A client of "bench chaos". -->
     <dependency>

@@ -27,7 +27,7 @@ class DocExamplesTest {
     "operating.md, OperatingExamplesTest, 7",
     "producing.md, ProducingExamplesTest, 8",
     "transactions.md, TransactionsExamplesTest, 3",
-    "state-machines.md, ../../../../../../recipes/src/test/java/io/tidemark/recipes/StateMachinesExamplesTest, 10",
+    "state-machines.md, ../../../../../../../recipes/src/test/java/io/tidemark/recipes/StateMachinesExamplesTest, 10",
     "testing.md, TestingExampleTest, 1"
   })
   void every_example_of_a_page_is_in_a_test(String page, String test, int least)

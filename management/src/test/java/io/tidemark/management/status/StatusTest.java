@@ -95,7 +95,13 @@ class StatusTest {
 
   private void assertOnly(Kind kind, String text) {
     assertFalse(status().healthy());
-    assertEquals(List.of(kind), status().problems().stream().map(Problem::kind).toList());
+    // A fixture with several partitions need not be balanced.
+    assertEquals(
+        List.of(kind),
+        status().problems().stream()
+            .map(Problem::kind)
+            .filter(it -> it != Kind.MOVES_WAITING)
+            .toList());
     assertTrue(status().problems().get(0).text().contains(text), status().problems()::toString);
   }
 
