@@ -390,6 +390,22 @@ class ActorTrapsTest {
   }
 
   @Test
+  void a_leader_that_stops_with_an_exception_tells_its_broker_the_epoch() {
+    lead(3, SELF);
+
+    replica.tell(
+        new LocalReplicas.Request(
+            new ProduceRequest(PARTITION, Acks.LEADER, batch("m")),
+            true,
+            response -> {
+              throw new IllegalStateException("fails as the test says");
+            }));
+
+    assertEquals(3, expectSent(ReplicaNotice.ReplicaFailed.class).ledEpoch());
+    broker.expectTerminated(replica);
+  }
+
+  @Test
   void trap_g_received_bytes_are_never_written_to() {
     lead(5, SELF);
     produce(Acks.LEADER, batch("before"));

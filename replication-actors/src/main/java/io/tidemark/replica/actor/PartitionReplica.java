@@ -170,6 +170,28 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   @Override
   public Receive<ReplicaMessage> createReceive() {
+    Receive<ReplicaMessage> handlers = handlers();
+    return newReceiveBuilder()
+        .onAnyMessage(message -> handle(message, handlers))
+        .onSignal(Terminated.class, this::onLogTerminated)
+        .onSignal(PostStop.class, this::onPostStop)
+        .build();
+  }
+
+  /** An exception stops the replica. Only its broker can report that, and start it again. */
+  private Behavior<ReplicaMessage> handle(ReplicaMessage message, Receive<ReplicaMessage> handlers)
+      throws Exception {
+    try {
+      return handlers.receiveMessage(message);
+    } catch (Exception | AssertionError e) {
+      if (!removed) {
+        reportFailure(e);
+      }
+      throw e;
+    }
+  }
+
+  private Receive<ReplicaMessage> handlers() {
     return newReceiveBuilder()
         .onMessage(ReplicaMessage.Ask.class, this::onAsk)
         .onMessage(ReplicaMessage.Reply.class, this::onReply)
@@ -190,8 +212,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
         .onMessage(Stop.class, this::onStop)
         .onMessage(Remove.class, this::onRemove)
-        .onSignal(Terminated.class, this::onLogTerminated)
-        .onSignal(PostStop.class, this::onPostStop)
         .build();
   }
 
@@ -360,12 +380,16 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
     Throwable cause = LogAccess.failureOf(terminated);
     run(new ReplicaInput.LogFailed());
+    reportFailure(cause);
+    return Behaviors.stopped();
+  }
+
+  private void reportFailure(Throwable cause) {
     int ledEpoch = core.leaderId() == node.self() ? core.leaderEpoch() : -1;
     node.broker()
         .tell(
             new ReplicaFailed(
                 partition, ledEpoch, LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
-    return Behaviors.stopped();
   }
 
   private Behavior<ReplicaMessage> onStop(Stop stop) {
