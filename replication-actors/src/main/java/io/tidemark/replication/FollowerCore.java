@@ -85,8 +85,8 @@ public final class FollowerCore {
   /** Whether the last request waits at the leader for {@link FetchRequest#PARKED_WAIT_MS}. */
   private boolean parked;
 
-  /** Whether the last request is late, and its repetition waits for its time. */
-  private boolean overdue;
+  /** Whether the deadline leads to a retry that has not reserved its time yet. */
+  private boolean retriesNext;
 
   private long failingSince = Long.MAX_VALUE;
 
@@ -239,7 +239,7 @@ public final class FollowerCore {
       case OFFSET_OUT_OF_RANGE -> {
         phase = Phase.FETCHING_EPOCH_OFFSETS;
         requestId++;
-        overdue = false;
+        retriesNext = true;
         deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
         int epoch = Math.max(0, writer.log().lastEpoch());
         step.add(
@@ -528,16 +528,16 @@ public final class FollowerCore {
     if (step.now() < deadline) {
       return;
     }
-    if (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS) {
-      if (!overdue) {
-        overdue = true;
-        // Its answer still counts until then, so a slow leader is not asked in vain again and
-        // again.
-        deadline = retryAt(step.now());
-        if (step.now() < deadline) {
-          return;
-        }
+    if (retriesNext && retries != null) {
+      retriesNext = false;
+      // A late answer still counts until then, so a slow leader is not asked in vain again and
+      // again.
+      deadline = retries.reserve(who.leader(), step.now());
+      if (step.now() < deadline) {
+        return;
       }
+    }
+    if (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS) {
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
@@ -562,12 +562,8 @@ public final class FollowerCore {
     phase = Phase.BACKING_OFF;
     failingSince = Math.min(failingSince, now);
     long grown = retries == null ? 0 : Math.min((now - failingSince) / 2, LONGEST_PAUSE_NANOS);
-    deadline =
-        retryAt(now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS));
-  }
-
-  private long retryAt(long earliest) {
-    return retries == null ? earliest : retries.reserve(who.leader(), earliest);
+    deadline = now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS);
+    retriesNext = true;
   }
 
   private void fetch(Step step) {
@@ -576,6 +572,7 @@ public final class FollowerCore {
     if (opensAt > step.now()) {
       phase = Phase.BACKING_OFF;
       deadline = opensAt;
+      retriesNext = false;
       return;
     }
     phase = Phase.FETCHING;
@@ -598,7 +595,7 @@ public final class FollowerCore {
   /** Returns the time at which the request counts as lost. */
   private long send(LogState withInFlight, int maxWaitMs, Step step) {
     requestId++;
-    overdue = false;
+    retriesNext = true;
     parked = maxWaitMs == FetchRequest.PARKED_WAIT_MS;
     int minBytes = parked ? 1 : settings.fetchMinBytes();
     step.add(

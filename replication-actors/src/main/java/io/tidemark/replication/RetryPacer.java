@@ -19,10 +19,13 @@ public class RetryPacer {
 
   private final Map<Integer, Long> nextFree = new HashMap<>();
 
-  /** Reserves and returns the time of one retry to that broker, at {@code earliest} or later. */
-  public long reserve(int broker, long earliest) {
-    long free = nextFree.getOrDefault(broker, earliest);
-    long at = free > earliest && free - earliest <= MAX_PAUSE_NANOS ? free : earliest;
+  /**
+   * Reserves and returns the time of one retry to that broker. Call it when the follower's own
+   * pause has ended, because later retries queue behind this one.
+   */
+  public long reserve(int broker, long now) {
+    long free = nextFree.getOrDefault(broker, now);
+    long at = free > now && free - now <= MAX_PAUSE_NANOS ? free : now;
     nextFree.put(broker, at + SPACING_NANOS);
     return at;
   }
