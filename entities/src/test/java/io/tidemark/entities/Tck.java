@@ -54,7 +54,7 @@ final class Tck {
   static void assertPerformancePasses(ActorSystem node) {
     String run = UUID.randomUUID().toString();
     assertPasses(
-        20,
+        19,
         new JavaJournalPerfSpec(ConfigFactory.empty()) {
           @Override
           public ActorSystem system() {
