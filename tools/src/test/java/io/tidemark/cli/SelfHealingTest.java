@@ -19,6 +19,7 @@ import io.tidemark.management.ReadyCheck;
 import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.management.watch.NodeReporter;
+import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.ControllerRequest;
@@ -106,6 +107,18 @@ class SelfHealingTest {
     assertEquals(ErrorCode.NONE, await(answer).error());
   }
 
+  /**
+   * Waits until the witness has stored that the node's directory has come beyond its last start.
+   */
+  private void awaitSeen(int id, int witness) {
+    Broker node = imageOn(id).brokers().get(id);
+    cluster.awaitAssert(
+        () -> assertTrue(imageOn(witness).nodes().seenOffset(node.directoryId()) > node.epoch()));
+    // The next record stores the high watermark.
+    long offset = imageOn(witness).nextOffset();
+    cluster.awaitAssert(() -> assertTrue(imageOn(witness).nextOffset() > offset));
+  }
+
   /** The node ends its actor system, and a supervisor starts it again. */
   private void awaitRenewal(int id) {
     await(cluster.node(id).getWhenTerminated());
@@ -147,6 +160,7 @@ class SelfHealingTest {
     cluster.start(2);
     awaitReady(2);
     await(records.write(300));
+    awaitSeen(2, 3);
     cluster.stop(3);
     NumberedRecords later = cluster.records("later", 1);
     await(cluster.client().createTopic("later", 1, 3, Map.of()));
