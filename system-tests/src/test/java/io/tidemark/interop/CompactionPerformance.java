@@ -67,7 +67,17 @@ public final class CompactionPerformance {
         fill(
             tidemark, load, "--config cleanup.policy=compact --config min.cleanable.dirty.ratio=1");
     var admin = tidemark.client().admin();
-    measure("Tidemark", tidemark, load, () -> admin.compact(topic).toCompletableFuture().get());
+    measure(
+        "Tidemark",
+        tidemark,
+        load,
+        () -> {
+          var result = admin.compact(topic).toCompletableFuture().get();
+          if (!result.skipped().isEmpty()) {
+            throw new IllegalStateException("the pass did not end: " + result.skipped());
+          }
+          return result;
+        });
   }
 
   private static void compact(KafkaBrokers kafka, Load load) throws Exception {
