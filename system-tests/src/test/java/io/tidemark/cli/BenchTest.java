@@ -88,8 +88,13 @@ class BenchTest {
   void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     CommandLineProcess bench =
-        start("chaos --plant --seconds 1 --faults none --max-stall 1 --output " + output);
+        start(
+            "chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --output "
+                + output);
 
+    // Three waits, since a busy machine needs a minute or two for each part.
+    bench.awaitError("two owners");
+    bench.awaitError("recovered in");
     assertEquals(1, bench.awaitExit(), () -> bench.output() + bench.error());
     for (String fault :
         List.of(

@@ -182,6 +182,7 @@ public final class Chaos {
 
   private boolean awaitRecovery(String cause) throws Exception {
     long start = System.nanoTime();
+    health.reset();
     long calmSince = start;
     long reportedAt = start;
     String problem = "";

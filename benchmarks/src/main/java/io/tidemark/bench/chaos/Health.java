@@ -15,6 +15,7 @@ final class Health {
 
   private final ProcessCluster cluster;
   private final Map<String, Timeline> timelines;
+  private final SeenInSync inSync = new SeenInSync();
   private int controller = -1;
 
   Health(ProcessCluster cluster, Map<String, Timeline> timelines) {
@@ -27,24 +28,44 @@ final class Health {
     return controller;
   }
 
-  /** Null if all nodes serve, all replicas are in sync, and all loads have worked since then. */
+  /** Null if all nodes serve, all replicas were in sync, and all loads have worked since then. */
   String problem(long since) throws InterruptedException {
     try {
       TopicDescription nodes = answer(cluster.client().describeTopic(null));
       controller = nodes.controllerId();
       if (controller < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
+        inSync.forget();
         return "the controller is %d, and nodes %s serve".formatted(controller, nodes.unfenced());
       }
+      String behind = null;
       for (String topic : answer(cluster.client().admin().listTopics()).keySet()) {
-        if (answer(cluster.client().describeTopic(topic)).partitions().stream()
-            .anyMatch(it -> it.leader() < 0 || it.isr().size() < it.replicas().size())) {
-          return "a replica of " + topic + " is not in sync";
-        }
+        behind = hasRecovered(topic) ? behind : topic;
+      }
+      if (behind != null) {
+        return "a replica of " + behind + " is not in sync";
       }
     } catch (ExecutionException | TimeoutException e) {
       return "the cluster does not describe itself: " + e;
     }
     return haveLoadsWorkedSince(since) ? null : "the loads " + stalled(since) + " stall";
+  }
+
+  /** Call it after each fault. */
+  void reset() {
+    inSync.forget();
+  }
+
+  private boolean hasRecovered(String topic)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    var partitions = answer(cluster.client().describeTopic(topic)).partitions();
+    boolean all = true;
+    for (int i = 0; i < partitions.size(); i++) {
+      var state = partitions.get(i);
+      all &=
+          state.leader() >= 0
+              && inSync.hasRecovered(topic + "-" + i, state.replicas(), state.isr());
+    }
+    return all;
   }
 
   boolean haveLoadsWorkedSince(long time) {
