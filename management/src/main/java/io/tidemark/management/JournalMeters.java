@@ -12,6 +12,7 @@ import io.tidemark.replica.ReplicaStatus;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The size of a node's replicas of the journal. */
 final class JournalMeters {
@@ -29,7 +30,11 @@ final class JournalMeters {
   }
 
   private static void gauge(
-      MeterRegistry registry, String name, String unit, String text, Supplier<Number> value) {
+      MeterRegistry registry,
+      String name,
+      @Nullable String unit,
+      String text,
+      Supplier<Number> value) {
     Gauge.builder("tidemark.journal." + name, value)
         .baseUnit(unit)
         .description(text)

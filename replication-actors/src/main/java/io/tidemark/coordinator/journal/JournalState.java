@@ -177,7 +177,7 @@ public final class JournalState implements ReplicatedState {
     if (name.isEmpty() || name.charAt(0) == 0 || name.startsWith(HOLDS)) {
       return Result.failure(ErrorCode.INVALID_REQUEST, "this key is reserved");
     }
-    long bytes = REPLY_BYTES + key.remaining() + JournalCommand.RECORD_BYTES;
+    long bytes = (long) REPLY_BYTES + key.remaining() + JournalCommand.RECORD_BYTES;
     for (int i = 0; i < entries.size(); i++) {
       bytes += entries.get(i).value().remaining();
       bytes += i == 0 ? 0 : key.remaining() + JournalCommand.RECORD_BYTES;
