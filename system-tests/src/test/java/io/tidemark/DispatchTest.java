@@ -106,6 +106,15 @@ class DispatchTest {
               "they end the attempt",
               "Failed Finished Impossible NeedsStop"),
           new Exemption(
+              "ModelNode CoordinatorRuntimeEffect",
+              "refused: a standby does not cause it",
+              "AskController"),
+          new Exemption(
+              "ModelNode ReplicaRequest",
+              "refused: only its network or nobody sends them",
+              "CompactRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest"
+                  + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"),
+          new Exemption(
               "PartitionLeaderCore ReplicaRequest",
               "ReplicaCore answers the first two, and partitions have no snapshots",
               "CompactRequest ReadStreamRequest FetchSnapshotRequest"),

@@ -149,7 +149,10 @@ final class JournalWatch {
   /** Invariant 65: after healing all calls end, and all replicas and the outbox catch up. */
   String missing() {
     for (int i = 0; i < sim.shape.topics().get(0).partitions(); i++) {
-      for (int replica : stateOf(i).leader() < 0 ? List.<Integer>of() : stateOf(i).replicas()) {
+      for (int replica :
+          stateOf(i) == null || stateOf(i).leader() < 0
+              ? List.<Integer>of()
+              : stateOf(i).replicas()) {
         BrokerShell broker = sim.node(replica).broker();
         StandbyShell standby = broker == null ? null : broker.standby(partition(i));
         if (standby == null || !standby.isLoaded() || standby.host.applied() < history(i).end()) {
@@ -157,7 +160,7 @@ final class JournalWatch {
         }
       }
     }
-    if (tail != null && stateOf(0).leader() >= 0 && !tail.hasReadAll()) {
+    if (tail != null && stateOf(0) != null && stateOf(0).leader() >= 0 && !tail.hasReadAll()) {
       return "the outbox has not read all";
     }
     return users.stream().anyMatch(it -> it.open > 0)
@@ -169,7 +172,8 @@ final class JournalWatch {
   void atRest() {
     JournalUser last = newUser('z', -1);
     for (String id : ENTITIES) {
-      if (stateOf(StreamId.Kind.EVENTS.of(id).partition()).leader() >= 0) {
+      var state = stateOf(StreamId.Kind.EVENTS.of(id).partition());
+      if (state != null && state.leader() >= 0) {
         until(() -> missing() == null);
         Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
         succeed(last.snapshot(id));

@@ -95,7 +95,9 @@ final class MachineWatch {
   }
 
   boolean hasLeader(String id) {
-    return sim.invariants.image().partition(partition(partitionOf(id))).leader() >= 0;
+    // Faults can delay the topic's creation until the cluster has healed.
+    var state = sim.invariants.image().partition(partition(partitionOf(id)));
+    return state != null && state.leader() >= 0;
   }
 
   /** Invariant 43, for replicas with the same code. */
