@@ -205,7 +205,7 @@ class SimulationTest {
       Map.ofEntries(
           Map.entry(Mutant.GENERATION_IGNORED, 15L),
           Map.entry(Mutant.NAIVE_EPOCH_LOOKUP, 15L),
-          Map.entry(Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 2538L),
+          Map.entry(Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 3204L),
           Map.entry(Mutant.REFUSED_PROPOSAL_FORGOTTEN, 244L),
           Map.entry(Mutant.SLOW_FOLLOWER_KEPT, 6L),
           Map.entry(Mutant.SLOW_FOLLOWER_BELOW_MIN_ISR, 15L),
@@ -230,13 +230,13 @@ class SimulationTest {
           Map.entry(Mutant.REMOVED_LOG_TREATED_AS_NEW, 19L),
           Map.entry(Mutant.LEAD_AGAIN_AFTER_LOG_FAILURE, 48L),
           Map.entry(Mutant.LOG_FAILURE_ENDS_HEARTBEATS, 21L),
-          Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 106L),
+          Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 119L),
           Map.entry(Mutant.MARKER_NUMBER_IGNORED, 8L),
           Map.entry(Mutant.SESSION_IN_NEXT_BATCH, 6L),
-          Map.entry(Mutant.HALF_COPY_KEPT, 18L),
+          Map.entry(Mutant.HALF_COPY_KEPT, 61L),
           Map.entry(Mutant.TRUNCATION_KEEPS_CLEANED, 22L),
           Map.entry(Mutant.PASS_SURVIVES_TRUNCATION, 7L),
-          Map.entry(Mutant.PASSES_MIXED, 29L),
+          Map.entry(Mutant.PASSES_MIXED, 195L),
           Map.entry(Mutant.LEASE_FROM_ANSWER, 43L),
           Map.entry(Mutant.LEASE_UNCONFIRMED, 24L),
           Map.entry(Mutant.LATE_REGISTRATION_ACCEPTED, 19L),
@@ -270,7 +270,9 @@ class SimulationTest {
           Map.entry(Mutant.REMOVED_VOTER_STANDS_DOWN, 16L),
           Map.entry(Mutant.PREPARED_TIMES_OUT, 18L),
           Map.entry(Mutant.ABORTED_INDEX_NOT_TRUNCATED, 31L),
-          Map.entry(Mutant.ANY_EPOCH_ACCEPTED, 41L));
+          Map.entry(Mutant.ANY_EPOCH_ACCEPTED, 41L),
+          Map.entry(Mutant.ISR_EXPAND_WITHOUT_EPOCH_START, 55L),
+          Map.entry(Mutant.LATEST_OFFSET_UNCONFIRMED, 320L));
 
   /** Null when there is none. */
   private static Outcome firstViolation(Mutant mutant) {
