@@ -177,6 +177,7 @@ final class ReplicaShell {
       answer(read.token(), read.answerWith(records));
       if (read.throttled()) {
         int sent = records.remaining();
+        sim.throttledAt = sent > 0 ? sim.now : sim.throttledAt;
         node.after(1, Kind.LOCAL, "sent", () -> give(new ReplicaInput.RecordsSent(sent)));
       }
     } else if (effect instanceof ReplicaEffect.Answer answer) {

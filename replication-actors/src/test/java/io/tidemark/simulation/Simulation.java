@@ -184,11 +184,16 @@ final class Simulation {
     compaction.comesToRest();
   }
 
+  /** When a leader last sent records through its throttle. */
+  long throttledAt;
+
   private void comesToRest() {
     Liveness liveness = new Liveness(this);
     long end = now + TIMEOUT;
     while (!liveness.isReached()) {
-      if (now > end) {
+      // A copy of a whole log at a hundred bytes a second takes minutes.
+      boolean isCopying = now - throttledAt < TIMEOUT / 6 && now < end + 20 * TIMEOUT;
+      if (now > end && !isCopying) {
         throw new Violation("15", "not at rest after healing: " + liveness.missing());
       }
       step();
