@@ -124,7 +124,7 @@ final class Mending implements AutoCloseable {
       }
       MendProgress progress = checkNext();
       return lacksCleaned && progress instanceof MendProgress.Finished
-          ? new MendProgress.Impossible("no other replica has a fitting copy of its cleaned part")
+          ? new MendProgress.Impossible("no replica that is compacted as far supplied its records")
           : progress;
     } catch (IllegalStateException e) {
       return new MendProgress.Impossible(e.getMessage());

@@ -164,7 +164,7 @@ final class SessionCommands {
       return retry(
           "command %d is out of order; expected %d".formatted(request.first(), session.next()));
     }
-    return log.isBusy() ? retry("too many commands wait for the log") : null;
+    return log.isBusy() ? retry("too many commands are not committed yet") : null;
   }
 
   private static SessionResponse retry(String reason) {
