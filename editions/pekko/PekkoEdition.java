@@ -31,7 +31,7 @@ public final class PekkoEdition {
 
   /** These describe Akka, or are data that Akka wrote. */
   private static final Pattern KEPT =
-      Pattern.compile("docs/(pekko\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
+      Pattern.compile("docs/(how-to/pekko\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
 
   private static final Pattern ONLY_AKKA =
       Pattern.compile("<!-- akka -->.*?<!-- /akka -->", Pattern.DOTALL);

@@ -7,7 +7,7 @@
   <artifactId>dashboard</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>The dependencies of docs/dashboard.md, without a parent and without the BOM</description>
+  <description>The dependencies of docs/how-to/dashboard.md, without a parent and without the BOM</description>
 
   <dependencies>
     <dependency>

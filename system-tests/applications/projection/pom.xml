@@ -7,7 +7,7 @@
   <artifactId>projection</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>The dependencies of docs/consuming.md, without a parent and without the BOM</description>
+  <description>The dependencies of docs/how-to/consuming.md, without a parent and without the BOM</description>
 
   <dependencies>
     <dependency>

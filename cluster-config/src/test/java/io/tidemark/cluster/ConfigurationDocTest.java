@@ -20,10 +20,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** docs/configuration.md against the files that define the settings. */
+/** docs/reference/configuration.md against the files that define the settings. */
 class ConfigurationDocTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final Path PAGE = ROOT.resolve("docs/configuration.md");
+  private static final Path PAGE = ROOT.resolve("docs/reference/configuration.md");
   private static final List<String> REFERENCES =
       List.of(
           "persistence/src/main/resources/reference.conf",
@@ -143,8 +143,8 @@ class ConfigurationDocTest {
     undescribed.removeAll(lines(documented));
     Set<String> wrong = lines(documented);
     wrong.removeAll(lines(defined));
-    assertEquals(Set.of(), undescribed, "settings that docs/configuration.md lacks");
-    assertEquals(Set.of(), wrong, "docs/configuration.md says so, the files do not");
+    assertEquals(Set.of(), undescribed, "settings that docs/reference/configuration.md lacks");
+    assertEquals(Set.of(), wrong, "docs/reference/configuration.md says so, the files do not");
   }
 
   private static Set<String> lines(Map<String, String> settings) {

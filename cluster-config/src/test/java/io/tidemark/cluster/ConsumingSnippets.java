@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
-/** The code of docs/consuming.md; {@link DocSnippetsTest} holds the two together. */
+/** The code of docs/how-to/consuming.md; {@link DocSnippetsTest} holds the two together. */
 final class ConsumingSnippets {
   record Order(String customer, int cups) {}
 

@@ -25,7 +25,12 @@ class DocNamesTest {
           "(?:`|<br/>)([A-Z]\\w*[a-z]\\w*)(?:\\.(\\w+))?(?:[^`\n]*`|$)", Pattern.MULTILINE);
 
   @ParameterizedTest
-  @CsvSource({"guarantees.md, 60", "architecture.md, 50", "simulator.md, 20", "robustness.md, 100"})
+  @CsvSource({
+    "reference/guarantees.md, 60",
+    "internals/architecture.md, 50",
+    "internals/simulator.md, 20",
+    "internals/robustness.md, 100"
+  })
   void every_class_and_every_method_that_a_document_names_exists(String document, int least)
       throws IOException {
     Map<String, List<Path>> sources = files().stream().collect(groupingBy(DocNamesTest::nameOf));

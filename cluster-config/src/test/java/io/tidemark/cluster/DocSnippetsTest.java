@@ -24,9 +24,9 @@ class DocSnippetsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "consuming.md, ConsumingSnippets.java " + PROJECTIONS,
-    "embedding.md, EmbeddingSnippets.java",
-    "getting-started.md, ../../../shop/Orders.java"
+    "how-to/consuming.md, ConsumingSnippets.java " + PROJECTIONS,
+    "how-to/embedding.md, EmbeddingSnippets.java",
+    "learn/getting-started.md, ../../../shop/Orders.java"
   })
   void each_java_block_of_a_page_stands_in_its_sources(String page, String sources)
       throws IOException {
@@ -46,7 +46,7 @@ class DocSnippetsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"embedding.md, 1", "getting-started.md, 3"})
+  @CsvSource({"how-to/embedding.md, 1", "learn/getting-started.md, 3"})
   void the_settings_shown_in_the_docs_are_valid_node_configurations(String page, int nodes)
       throws IOException {
     List<String> blocks = blocks("hocon", page);

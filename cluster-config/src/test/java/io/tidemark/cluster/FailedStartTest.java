@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The application of docs/getting-started.md, as its supervisor sees it. */
+/** The application of docs/learn/getting-started.md, as its supervisor sees it. */
 class FailedStartTest {
   @TempDir private Path dir;
 

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** docs/protocol.md and the tests agree on which scenarios there are. */
+/** docs/internals/protocol.md and the tests agree on which scenarios there are. */
 class ProtocolScenariosTest {
   private static final Pattern IN_DOCUMENT = Pattern.compile("(?m)^- \\*\\*([stm]\\d\\d) ");
   private static final Pattern IN_TEST = Pattern.compile("\\bvoid\\s+([stm]\\d\\d)_\\w+\\(");
@@ -20,7 +20,7 @@ class ProtocolScenariosTest {
   @Test
   void every_scenario_has_a_test_and_every_numbered_test_has_a_scenario() throws IOException {
     SortedSet<String> scenarios =
-        numbers(IN_DOCUMENT, Path.of("..", "docs", "protocol.md"), new TreeSet<>());
+        numbers(IN_DOCUMENT, Path.of("..", "docs", "internals/protocol.md"), new TreeSet<>());
 
     SortedSet<String> tested = new TreeSet<>();
     for (Map.Entry<String, Path> source : DocNamesTest.sources().entrySet()) {

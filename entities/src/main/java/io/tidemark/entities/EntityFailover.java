@@ -19,7 +19,7 @@ import scala.concurrent.duration.FiniteDuration;
  * makes the actor system a node of Tidemark.
  *
  * <p>Switched on by {@code include classpath("entity-failover.conf")} in {@code application.conf},
- * which brings the other settings that it needs. See docs/failover.md.
+ * which brings the other settings that it needs. See docs/how-to/failover.md.
  */
 public final class EntityFailover extends DowningProvider {
 

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 
 /**
  * The replicated journal's calls beyond Akka's API. Its stages fail with a {@link
- * JournalException}. See docs/entities.md.
+ * JournalException}. See docs/how-to/entities.md.
  */
 public final class ReplicatedJournal {
   /** The ID of the plugin for durable states, for its queries. */

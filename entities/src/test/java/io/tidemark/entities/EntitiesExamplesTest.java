@@ -37,7 +37,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The code of docs/entities.md. */
+/** The code of docs/how-to/entities.md. */
 @ExtendWith(SharedNode.class)
 class EntitiesExamplesTest {
   static final class Account extends EventSourcedBehavior<Account.Deposit, Integer, Integer> {
@@ -76,7 +76,7 @@ class EntitiesExamplesTest {
         Files.readString(Path.of("src/test/java/io/tidemark/entities/EntitiesExamplesTest.java"));
     List<String> examples =
         Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(Path.of("../docs/entities.md")))
+            .matcher(Files.readString(Path.of("../docs/how-to/entities.md")))
             .results()
             .map(it -> it.group(1))
             .toList();

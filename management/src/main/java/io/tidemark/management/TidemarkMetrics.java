@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Metrics of a node for Micrometer: {@code new TidemarkMetrics(node).bindTo(registry)}. Their names
- * begin with {@code tidemark}; {@code docs/metrics.md} lists them.
+ * begin with {@code tidemark}; {@code docs/reference/metrics.md} lists them.
  *
  * <p>Each node reports the partitions that it leads. The active controller also reports the
  * brokers, and the partitions without a leader. So the sum over all nodes is right.

@@ -161,7 +161,7 @@ class ManagementTest {
   private static Set<String> unknownNames(Set<String> series) throws IOException {
     Set<String> unknown = new TreeSet<>();
     for (String file :
-        List.of("prometheus/alerts.yml", "grafana/tidemark.json", "../docs/metrics.md")) {
+        List.of("prometheus/alerts.yml", "grafana/tidemark.json", "../docs/reference/metrics.md")) {
       Matcher names = NAME.matcher(Files.readString(Path.of(file)));
       while (names.find()) {
         unknown.add(names.group());

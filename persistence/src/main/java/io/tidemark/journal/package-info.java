@@ -12,6 +12,6 @@
  *   <li>{@code check}: detection of damage
  * </ol>
  *
- * <p>{@code docs/storage-format.md} describes the file formats.
+ * <p>{@code docs/internals/storage-format.md} describes the file formats.
  */
 package io.tidemark.journal;

@@ -23,7 +23,7 @@ public record IndexCheckpoint(StreamIndex index, byte[] rest) {
   private static final int HEADER_BYTES = 32;
   private static final int CHUNK_LONGS = 8 << 10;
 
-  /** Writes the format of docs/storage-format.md. */
+  /** Writes the format of docs/internals/storage-format.md. */
   public void write(OutputStream to) throws IOException {
     CheckedOutputStream out = new CheckedOutputStream(to, new CRC32C());
     long[] table = index.table();

@@ -27,7 +27,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The code of docs/consuming.md about projections. */
+/** The code of docs/how-to/consuming.md about projections. */
 class ProjectionsExampleTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = Database.singleNode();
 

@@ -121,7 +121,7 @@ public record SecuritySettings(
       }
       if (!isLoopback(host)) {
         warnings.add(
-            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include classpath(\"tidemark-tls.conf\") to its settings (docs/security.md)");
+            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include classpath(\"tidemark-tls.conf\") to its settings (docs/how-to/security.md)");
       }
       return warnings;
     } else if (insecure || isLoopback(host)) {
@@ -135,7 +135,7 @@ public record SecuritySettings(
     return read.fail(
         path,
         host,
-        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/security.md), or set tidemark.security.insecure = on");
+        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on");
   }
 
   /** Akka's default, {@code <getHostAddress>}, is not: it depends on the machine. */

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /**
  * Runs a {@link ReplicatedState} on one replica of a partition, as a pure core. It follows the
  * replica's log, leads when the replica does, and answers reads in both roles. The rules are M1 to
- * M11 in docs/protocol.md.
+ * M11 in docs/internals/protocol.md.
  */
 public final class Standby implements CoordinatorCore {
   private static final int LEADER_TICK_MS = 50;

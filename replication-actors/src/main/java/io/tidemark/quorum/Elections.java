@@ -37,7 +37,9 @@ final class Elections {
     this.roles = roles;
   }
 
-  /** The order of the checks is that of docs/protocol.md. A pre-vote changes nothing here. */
+  /**
+   * The order of the checks is that of docs/internals/protocol.md. A pre-vote changes nothing here.
+   */
   void voteArrived(long token, VoteRequest request, QuorumStep step) {
     if (!isAddressedToMe(request)) {
       answer(token, request, ErrorCode.INCONSISTENT_VOTER_SET, false, step);

@@ -272,7 +272,7 @@ public final class QuorumCore {
     }
   }
 
-  /** Checks the epoch before the role, as described in part 1 of docs/protocol.md. */
+  /** Checks the epoch before the role, as described in part 1 of docs/internals/protocol.md. */
   private ErrorCode checkAsNonLeader(PartitionId asked, int requestEpoch) {
     if (!asked.equals(PartitionId.METADATA)) {
       return ErrorCode.UNKNOWN_TOPIC_ID;

@@ -397,7 +397,7 @@ public final class FollowerCore {
             && log.epochs().epochAt(highWatermark - 1) >= uncleanEpoch;
     if (aheadOfLeader) {
       String message =
-          "broker %d leads epoch %d, but lacks the committed records from offset %d to %d; it may run on an old copy of its directory. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/operating.md";
+          "broker %d leads epoch %d, but lacks the committed records from offset %d to %d; it may run on an old copy of its directory. This replica keeps its log, and does not follow. See 'A leader lacks committed records' in docs/how-to/operating.md";
       step.add(
           new Report(
               true, message.formatted(who.leader(), who.leaderEpoch(), from, highWatermark)));

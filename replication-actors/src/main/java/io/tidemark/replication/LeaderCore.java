@@ -99,8 +99,8 @@ public final class LeaderCore {
   }
 
   /**
-   * Handles a fetch. The order of the checks is that of docs/protocol.md. A fetch that fails a
-   * check acknowledges nothing.
+   * Handles a fetch. The order of the checks is that of docs/internals/protocol.md. A fetch that
+   * fails a check acknowledges nothing.
    *
    * @return whether the fetch acknowledged records
    */

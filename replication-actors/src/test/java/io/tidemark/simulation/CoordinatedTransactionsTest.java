@@ -21,7 +21,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The scenarios of docs/protocol.md for the coordinators' part in transactions. */
+/** The scenarios of docs/internals/protocol.md for the coordinators' part in transactions. */
 class CoordinatedTransactionsTest {
 
   private TransactionScenario s;

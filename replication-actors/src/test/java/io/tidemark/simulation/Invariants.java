@@ -12,7 +12,7 @@ import java.util.UUID;
 
 /**
  * The onlooker who sees all disks and processes at once, and judges them by part 7 of
- * docs/protocol.md. Looks only at what a step touched.
+ * docs/internals/protocol.md. Looks only at what a step touched.
  */
 final class Invariants {
   private final Simulation sim;

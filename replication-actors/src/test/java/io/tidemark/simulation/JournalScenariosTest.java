@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /**
- * The scenarios of docs/protocol.md for the journal, on three simulated nodes with the real
- * cleaner. The users check each result against the committed log.
+ * The scenarios of docs/internals/protocol.md for the journal, on three simulated nodes with the
+ * real cleaner. The users check each result against the committed log.
  */
 class JournalScenariosTest {
   private static final String ID = "a";

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The scenarios of docs/protocol.md for machines, on three simulated nodes with the real cleaner.
- * The callers check each result against the committed log.
+ * The scenarios of docs/internals/protocol.md for machines, on three simulated nodes with the real
+ * cleaner. The callers check each result against the committed log.
  */
 class MachineScenariosTest {
   private static final String ID = "m0";

@@ -26,7 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The scenarios of docs/protocol.md for a partition's part in transactions. */
+/** The scenarios of docs/internals/protocol.md for a partition's part in transactions. */
 class PartitionTransactionsTest {
   private Mutant mutant = Mutant.NONE;
   private TransactionScenario s;

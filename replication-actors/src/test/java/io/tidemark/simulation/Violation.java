@@ -5,7 +5,7 @@ final class Violation extends RuntimeException {
   private final String invariant;
 
   /**
-   * @param invariant which one, as docs/protocol.md numbers them, or a word
+   * @param invariant which one, as docs/internals/protocol.md numbers them, or a word
    */
   Violation(String invariant, String message) {
     super(message);

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs each command of docs/operating.md in a shell, against three node processes. */
+/** Runs each command of docs/how-to/operating.md in a shell, against three node processes. */
 @Tag("long")
 class OperatingCommandsTest {
   private static final Pattern BLOCK = Pattern.compile("```sh\\R(.*?)```", Pattern.DOTALL);
@@ -37,7 +37,8 @@ class OperatingCommandsTest {
 
   @Test
   void each_command_behaves_as_documented() throws Exception {
-    for (String section : Files.readString(Path.of("../docs/operating.md")).split("\\R#+ ")) {
+    for (String section :
+        Files.readString(Path.of("../docs/how-to/operating.md")).split("\\R#+ ")) {
       BLOCK
           .matcher(section)
           .results()

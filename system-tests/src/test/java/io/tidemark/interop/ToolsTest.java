@@ -99,7 +99,7 @@ class ToolsTest {
   }
 
   private static Path documentedSettings() throws IOException {
-    String page = Files.readString(Path.of("../docs/coming-from-kafka.md"));
+    String page = Files.readString(Path.of("../docs/learn/coming-from-kafka.md"));
     String settings = page.split("```properties\n")[1].split("```")[0];
     return Program.file(
         settings

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes with the four lines of docs/security.md. */
+/** Three nodes with the four lines of docs/how-to/security.md. */
 @Tag("long")
 class CertificateRotationTest {
   @TempDir private Path dir;
@@ -76,7 +76,8 @@ class CertificateRotationTest {
   }
 
   private List<String> options() throws IOException {
-    String lines = Files.readString(Path.of("../docs/security.md")).split("```(hocon)?")[1].strip();
+    String lines =
+        Files.readString(Path.of("../docs/how-to/security.md")).split("```(hocon)?")[1].strip();
     assertEquals(4, lines.lines().count());
     String all =
         lines

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The examples of docs/compaction.md, and what it promises about tables, on three nodes. */
+/** The examples of docs/how-to/compaction.md, and what it promises about tables, on three nodes. */
 @Timeout(180)
 class CompactionExamplesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();

@@ -23,12 +23,12 @@ class DocExamplesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "compaction.md, CompactionExamplesTest, 6",
-    "operating.md, OperatingExamplesTest, 7",
-    "producing.md, ProducingExamplesTest, 8",
-    "transactions.md, TransactionsExamplesTest, 3",
-    "state-machines.md, ../../../../../../../recipes/src/test/java/io/tidemark/recipes/StateMachinesExamplesTest, 10",
-    "testing.md, TestingExampleTest, 1"
+    "how-to/compaction.md, CompactionExamplesTest, 6",
+    "how-to/operating.md, OperatingExamplesTest, 7",
+    "how-to/producing.md, ProducingExamplesTest, 8",
+    "how-to/transactions.md, TransactionsExamplesTest, 3",
+    "how-to/state-machines.md, ../../../../../../../recipes/src/test/java/io/tidemark/recipes/StateMachinesExamplesTest, 10",
+    "how-to/testing.md, TestingExampleTest, 1"
   })
   void every_example_of_a_page_is_in_a_test(String page, String test, int least)
       throws IOException {

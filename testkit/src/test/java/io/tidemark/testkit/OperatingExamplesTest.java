@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of docs/operating.md. */
+/** The examples of docs/how-to/operating.md. */
 class OperatingExamplesTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 

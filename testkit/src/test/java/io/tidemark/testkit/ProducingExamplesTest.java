@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The examples of docs/producing.md. */
+/** The examples of docs/how-to/producing.md. */
 class ProducingExamplesTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 

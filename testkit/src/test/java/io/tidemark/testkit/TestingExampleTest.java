@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The examples of docs/testing.md. */
+/** The examples of docs/how-to/testing.md. */
 class TestingExampleTest {
 
   // docs: single

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** The value of a record in a stream. docs/storage-format.md has the bytes. */
+/** The value of a record in a stream. docs/internals/storage-format.md has the bytes. */
 public sealed interface JournalRecord {
   /** The first bytes of a value have all fields except events, states and snapshots. */
   int FIELDS_BYTES = 64;

@@ -265,7 +265,7 @@ class ReaderModelTest {
       return broker == at.id() ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
 
-    /** By the checks of docs/protocol.md, in their order. */
+    /** By the checks of docs/internals/protocol.md, in their order. */
     private FetchResponse fetch(int broker, FetchRequest request) {
       Leader at = leaderAt(broker);
       ErrorCode error = errorOf(at, broker, request.leaderEpoch());

@@ -174,7 +174,7 @@ public final class DashboardRoutes {
 
   private static HttpException unknown(String call) {
     return new HttpException(
-        StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/dashboard.md");
+        StatusCodes.NOT_FOUND, call + " is not part of the API; see docs/how-to/dashboard.md");
   }
 
   private static HttpResponse failure(Throwable failure) {

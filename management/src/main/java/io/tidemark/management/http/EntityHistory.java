@@ -42,7 +42,8 @@ final class EntityHistory {
     }
     if (request.node().journal().partitions().isEmpty()) {
       throw new HttpException(
-          StatusCodes.NOT_FOUND, "No entity has used the replicated journal; see docs/entities.md");
+          StatusCodes.NOT_FOUND,
+          "No entity has used the replicated journal; see docs/how-to/entities.md");
     }
     String id = request.text("id");
     long from = request.has("from") ? request.number("from", Long.MAX_VALUE) : 1;

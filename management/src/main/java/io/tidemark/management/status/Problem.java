@@ -10,11 +10,11 @@ import java.util.Locale;
  * @param advice says what to do
  */
 public record Problem(Kind kind, Severity severity, String text, String advice) {
-  /** Causes come before their effects. {@code docs/operating.md} explains each kind. */
+  /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
   public enum Kind {
     LEADER_LACKS_RECORDS(
         Severity.CRITICAL,
-        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/operating.md."),
+        "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/how-to/operating.md."),
     DISK_FAILED(
         Severity.CRITICAL,
         "Check the disk and its mount, and restart the node. If the data is lost, start the node with the same id and an empty directory."),

@@ -255,7 +255,7 @@ class StatusTest {
 
   @Test
   void the_documentation_explains_each_kind_of_problem() throws IOException {
-    String page = Files.readString(Path.of("../docs/operating.md"));
+    String page = Files.readString(Path.of("../docs/how-to/operating.md"));
     assertEquals(
         List.of(), Stream.of(Kind.values()).filter(it -> !page.contains("`" + it + "`")).toList());
   }

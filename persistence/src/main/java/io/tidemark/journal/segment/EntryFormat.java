@@ -6,7 +6,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Positions of an entry's fields, relative to the entry; big-endian. Entries begin at multiples of
- * 8. {@code docs/storage-format.md} has the table.
+ * 8. {@code docs/internals/storage-format.md} has the table.
  */
 public final class EntryFormat {
   static final int LENGTH = 0;

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The steps of docs/pekko.md, with three node processes under load. The clients run on Pekko. The
- * nodes' logs stay in {@code target/migration*}.
+ * The steps of docs/how-to/pekko.md, with three node processes under load. The clients run on
+ * Pekko. The nodes' logs stay in {@code target/migration*}.
  */
 @Tag("long")
 class RollingMigrationTest {
