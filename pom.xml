@@ -569,6 +569,18 @@
       </modules>
     </profile>
     <profile>
+      <!-- -Dexample=seats adds one example to the build, so that it needs no installed modules. -->
+      <id>example</id>
+      <activation>
+        <property>
+          <name>example</name>
+        </property>
+      </activation>
+      <modules>
+        <module>examples/${example}</module>
+      </modules>
+    </profile>
+    <profile>
       <!-- Only the tests that a plain build leaves out. -->
       <id>long</id>
       <properties>
