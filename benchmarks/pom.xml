@@ -43,12 +43,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- For the agent that injects faults. Distributed Data brings this version along. -->
-    <dependency>
-      <groupId>org.ow2.asm</groupId>
-      <artifactId>asm</artifactId>
-      <version>9.2</version>
-    </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>

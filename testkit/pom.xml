@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>tidemark-testkit</artifactId>
-  <description>Tidemark in the JVM of an application's tests</description>
+  <description>Clusters for the tests of applications, in one JVM or as processes</description>
 
   <properties>
     <module.name>io.tidemark.testkit</module.name>
@@ -21,6 +21,12 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-cluster-config</artifactId>
+    </dependency>
+    <!-- For the agent that injects faults. Distributed Data brings this version along. -->
+    <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm</artifactId>
+      <version>9.2</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

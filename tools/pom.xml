@@ -30,6 +30,11 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-management</artifactId>
     </dependency>
+    <!-- The demo starts its nodes with it. -->
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-testkit</artifactId>
+    </dependency>
     <dependency>
       <groupId>com.lightbend.akka.management</groupId>
       <artifactId>akka-management_${scala.binary}</artifactId>

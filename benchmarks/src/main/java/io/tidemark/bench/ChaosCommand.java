@@ -9,7 +9,7 @@ import io.tidemark.bench.chaos.Loads;
 import io.tidemark.bench.chaos.Resources;
 import io.tidemark.bench.chaos.RunLog;
 import io.tidemark.cli.local.ClusterSecurity;
-import io.tidemark.cli.local.NodeProcesses;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.tidemark.bench;
 
 import io.tidemark.bench.accounts.AccountLoad;
-import io.tidemark.bench.faults.NodeFaults;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.testkit.faults.NodeFaults;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.tidemark.bench;
 
-import io.tidemark.bench.faults.NodeFaults;
+import io.tidemark.testkit.faults.NodeFaults;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidemark.bench;
 
 import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.tidemark.bench.faults.Hooks;
+import io.tidemark.testkit.faults.Hooks;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.HashMap;

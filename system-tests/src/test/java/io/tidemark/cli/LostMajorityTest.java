@@ -2,9 +2,9 @@ package io.tidemark.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;

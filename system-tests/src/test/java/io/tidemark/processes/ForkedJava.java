@@ -47,7 +47,7 @@ public final class ForkedJava {
     return List.of(java().get(0), "-cp", productionClassPath());
   }
 
-  /** This JVM's class path without test classes and test kits. */
+  /** This JVM's class path without test classes and Akka's test kits. */
   public static String productionClassPath() {
     return productionEntries().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
   }
@@ -151,7 +151,7 @@ public final class ForkedJava {
         .map(Path::of)
         .filter(entry -> !entry.endsWith("test-classes"))
         .filter(entry -> !entry.getFileName().toString().endsWith("-tests.jar"))
-        .filter(entry -> !entry.getFileName().toString().contains("testkit"));
+        .filter(entry -> !entry.getFileName().toString().contains("testkit_"));
   }
 
   /** An archive knows classes of jars only. */

@@ -3,7 +3,6 @@ package io.tidemark.processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.bench.faults.NodeFaults;
 import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
@@ -11,6 +10,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.faults.NodeFaults;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;

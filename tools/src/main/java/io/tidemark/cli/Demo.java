@@ -5,7 +5,6 @@ import static io.tidemark.cli.local.BlockingCalls.awaitQuietly;
 
 import akka.Done;
 import io.tidemark.cli.local.Directories;
-import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
 import io.tidemark.client.Producer;
@@ -17,6 +16,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.tidemark.bench.attack;
 
 import io.tidemark.channel.Port;
 import io.tidemark.cli.local.ClusterSecurity;
-import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

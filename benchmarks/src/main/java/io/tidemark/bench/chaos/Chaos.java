@@ -4,9 +4,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.tidemark.cli.local.NodeProcesses;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.time.LocalTime;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.tidemark.bench.chaos;
 
-import io.tidemark.bench.faults.NodeFaults;
-import io.tidemark.cli.local.NodeProcesses;
+import io.tidemark.testkit.faults.NodeFaults;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;

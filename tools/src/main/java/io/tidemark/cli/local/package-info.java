@@ -1,6 +1,5 @@
 /**
- * Starts a cluster of processes on this machine, for the demo, the benchmarks and the system tests.
- * Applications test with the module {@code testkit} instead. Start with {@code NodeProcesses} and
- * {@code ProcessCluster}.
+ * A cluster of the command line's nodes on this machine, for the demo, the benchmarks and the
+ * system tests. Start with {@code ProcessCluster}.
  */
 package io.tidemark.cli.local;

@@ -1,4 +1,4 @@
-package io.tidemark.bench.faults;
+package io.tidemark.testkit.faults;
 
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.tidemark.cli.local;
+package io.tidemark.testkit.processes;
 
 import io.tidemark.channel.Port;
 import io.tidemark.cluster.internal.FreePorts;

@@ -1,4 +1,4 @@
-package io.tidemark.cli.local;
+package io.tidemark.testkit.processes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

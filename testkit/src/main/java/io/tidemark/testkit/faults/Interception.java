@@ -1,4 +1,4 @@
-package io.tidemark.bench.faults;
+package io.tidemark.testkit.faults;
 
 import static org.objectweb.asm.Opcodes.ALOAD;
 import static org.objectweb.asm.Opcodes.ASM9;
@@ -84,7 +84,7 @@ enum Interception {
     }
   };
 
-  static final String HOOKS = "io/tidemark/bench/faults/Hooks";
+  static final String HOOKS = "io/tidemark/testkit/faults/Hooks";
 
   private final String owner;
   private final String method;

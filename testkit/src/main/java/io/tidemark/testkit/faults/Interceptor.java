@@ -1,4 +1,4 @@
-package io.tidemark.bench.faults;
+package io.tidemark.testkit.faults;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.objectweb.asm.Opcodes.ASM9;

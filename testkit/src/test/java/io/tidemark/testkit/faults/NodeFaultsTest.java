@@ -1,4 +1,4 @@
-package io.tidemark.bench.faults;
+package io.tidemark.testkit.faults;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE;
