@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,19 @@ final class MetadataClient {
               }
               return response;
             });
+  }
+
+  /** Waits for a controller that is being replaced. Only for requests that are safe to repeat. */
+  CompletionStage<ControllerResponse> ask(
+      ControllerRequest request, Function<String, RuntimeException> silent) {
+    return RequestRetrier.orFail(
+            retrier.any(
+                ControllerAnswered.class,
+                replyTo -> new AskController(0, request, replyTo),
+                ANSWER,
+                answered -> !answered.response().error().isRetriable()),
+            silence -> silent.apply(silence.getMessage()))
+        .thenApply(ControllerAnswered::response);
   }
 
   /** Only for requests that are safe to repeat. */

@@ -75,6 +75,11 @@ public final class TidemarkAdmin {
     return new AclAdmin(metadata);
   }
 
+  /** Takes, lists, checks and restores backups. */
+  public BackupAdmin backups() {
+    return new BackupAdmin(metadata);
+  }
+
   /**
    * The names and ids of all topics, internal ones included. Fails with {@link TopicException} when
    * no broker answers.

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,10 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.RemoveVoter.class, name = "remove-voter"),
   @JsonSubTypes.Type(value = ControllerRequest.InitProducerId.class, name = "init-producer-id"),
   @JsonSubTypes.Type(value = ControllerRequest.AlterAcls.class, name = "alter-acls"),
-  @JsonSubTypes.Type(value = ControllerRequest.ListAcls.class, name = "list-acls")
+  @JsonSubTypes.Type(value = ControllerRequest.ListAcls.class, name = "list-acls"),
+  @JsonSubTypes.Type(value = ControllerRequest.RunBackupTask.class, name = "run-backup-task"),
+  @JsonSubTypes.Type(value = ControllerRequest.DescribeBackups.class, name = "describe-backups"),
+  @JsonSubTypes.Type(value = ControllerRequest.FinishRestore.class, name = "finish-restore")
 })
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
@@ -544,6 +548,45 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     @Override
     public Access access() {
       return Access.cluster(Operation.DESCRIBE);
+    }
+  }
+
+  /**
+   * Starts a task, or asks how far it has come. The answer comes at once.
+   *
+   * @param id the same in all requests of one call
+   * @param after the last backup of the previous answers; null for none
+   */
+  record RunBackupTask(UUID id, BackupTask task, Backup after) implements ControllerRequest {
+    public RunBackupTask {
+      Objects.requireNonNull(id, "id");
+      Objects.requireNonNull(task, "task");
+    }
+
+    /**
+     * A URL lets the nodes read any place, so only the cluster's own list needs no more than
+     * DESCRIBE.
+     */
+    @Override
+    public Access access() {
+      boolean describes = task.kind() == BackupTask.Kind.LIST && task.url().isEmpty();
+      return Access.cluster(describes ? Operation.DESCRIBE : Operation.ALTER);
+    }
+  }
+
+  /** Requests the state of the continuous backup. */
+  record DescribeBackups() implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.DESCRIBE);
+    }
+  }
+
+  /** Lets retention, compaction and the expiry of groups run again after a restore. */
+  record FinishRestore() implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
     }
   }
 }

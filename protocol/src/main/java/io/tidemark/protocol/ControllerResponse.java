@@ -3,6 +3,10 @@ package io.tidemark.protocol;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.common.QuorumDescription;
@@ -26,7 +30,9 @@ import java.util.UUID;
       value = ControllerResponse.PartitionsAltered.class,
       name = "partitions-altered"),
   @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
-  @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed")
+  @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed"),
+  @JsonSubTypes.Type(value = ControllerResponse.BackupTaskState.class, name = "backup-task-state"),
+  @JsonSubTypes.Type(value = ControllerResponse.BackupsDescribed.class, name = "backups-described")
 })
 public sealed interface ControllerResponse extends Response {
 
@@ -71,4 +77,19 @@ public sealed interface ControllerResponse extends Response {
    * @param acls fewer than {@link Acl#MAX_PER_MESSAGE} when there are no more
    */
   record AclsListed(ErrorCode error, List<Acl> acls) implements ControllerResponse {}
+
+  /**
+   * @param done false while the task runs, or has more backups to list
+   * @param backups the one that was taken or restored, or the next ones of a list
+   * @param check the result of a check that is done; otherwise null
+   */
+  record BackupTaskState(
+      ErrorCode error,
+      boolean done,
+      BackupProgress progress,
+      List<Backup> backups,
+      BackupCheck check)
+      implements ControllerResponse {}
+
+  record BackupsDescribed(ErrorCode error, BackupStatus status) implements ControllerResponse {}
 }

@@ -1,0 +1,26 @@
+package io.tidemark.common;
+
+/**
+ * The state of a cluster's continuous backup. Times are in ms since the epoch.
+ *
+ * @param sinceMs when backups were switched on; 0 while they are off
+ * @param lastCompleteMs the instant of the last complete backup; 0 for none
+ * @param problem why the last attempt has failed; empty when it has not
+ */
+public record BackupStatus(long sinceMs, long lastCompleteMs, String problem) {
+
+  public static final BackupStatus OFF = new BackupStatus(0, 0, "");
+
+  /** Returns whether continuous backup is switched on. */
+  public boolean enabled() {
+    return sinceMs > 0;
+  }
+
+  /**
+   * The age of the last complete backup in ms. Before the first one, it is the time since backups
+   * were switched on. It is −1 while they are off.
+   */
+  public long ageMs(long nowMs) {
+    return enabled() ? Math.max(0, nowMs - (lastCompleteMs > 0 ? lastCompleteMs : sinceMs)) : -1;
+  }
+}
