@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "history",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = {
       "Prints the events and the durable state of an entity, as its serializers wrote them.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

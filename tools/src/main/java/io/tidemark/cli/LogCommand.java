@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "log",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = {
       "Looks into storage directories, also copies and ones in use. It does not change them.",
       "Exit code 1 when something is damaged, 2 when the command line is wrong."
@@ -99,7 +99,7 @@ final class LogCommand implements Runnable {
   @Command(
       name = "list",
       mixinStandardHelpOptions = true,
-      version = Version.TEXT,
+      versionProvider = Version.class,
       description =
           "Lists persistence ids with their sequence numbers, offsets, leader epoch and size.")
   static final class ListLogs implements Callable<Integer> {
@@ -114,7 +114,7 @@ final class LogCommand implements Runnable {
   @Command(
       name = "verify",
       mixinStandardHelpOptions = true,
-      version = Version.TEXT,
+      versionProvider = Version.class,
       description =
           "Reads everything and checks every checksum, the order of entries and segments, the"
               + " marks, the record batches and the snapshots.")
@@ -130,7 +130,7 @@ final class LogCommand implements Runnable {
   @Command(
       name = "dump",
       mixinStandardHelpOptions = true,
-      version = Version.TEXT,
+      versionProvider = Version.class,
       description = "Prints snapshots, entries, record batches and leader epochs.")
   static final class DumpLogs implements Callable<Integer> {
     @Mixin private Selection selection;

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "tidemark",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = "A replicated, partitioned, durable log that lives inside an Akka application.",
     footer =
         "%nbin/tidemark simulate --help: whole clusters in virtual time, with all their faults."

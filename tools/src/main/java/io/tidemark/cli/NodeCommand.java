@@ -36,7 +36,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "node",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = {
       "Runs one node in the foreground. It ends in order on SIGTERM: its leaderships are handed"
           + " over first.",

@@ -13,7 +13,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "quorum",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = "Repairs a node's part in the controller quorum while the node is stopped.",
     subcommands = {QuorumCommand.Repair.class, RecoverCommand.class})
 final class QuorumCommand implements Runnable {
@@ -27,7 +27,7 @@ final class QuorumCommand implements Runnable {
   @Command(
       name = "repair",
       mixinStandardHelpOptions = true,
-      version = Version.TEXT,
+      versionProvider = Version.class,
       description = {
         "Replaces a damaged quorum epoch in the storage directory of a stopped node.",
         "",

@@ -18,7 +18,7 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "recover",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = {
       "Makes a stopped node the only voter, when most voters are lost for good.",
       "",

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
-    version = Version.TEXT,
+    versionProvider = Version.class,
     description = {
       "Says whether a cluster is healthy, what is wrong, and what to do.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD.",

@@ -1,8 +1,12 @@
 package io.tidemark.cli;
 
-/** The answer to {@code --version}. */
-final class Version {
-  static final String TEXT = "Tidemark 0.1.0";
+import io.tidemark.wire.BuildVersion;
+import picocli.CommandLine.IVersionProvider;
 
-  private Version() {}
+/** The answer to {@code --version}. */
+final class Version implements IVersionProvider {
+  @Override
+  public String[] getVersion() {
+    return new String[] {"Tidemark " + BuildVersion.TEXT};
+  }
 }
