@@ -79,6 +79,12 @@ final class EventFields {
       kind("high-watermark-checkpointed").with("highWatermark", e.highWatermark());
     } else if (event instanceof LogStartAdvanced e) {
       kind("log-start-advanced").with("startOffset", e.startOffset());
+    } else if (event instanceof LogEvent.LocalStartAdvanced e) {
+      kind("local-start-advanced").with("localStartOffset", e.localStartOffset());
+    } else if (event instanceof LogEvent.RemotePartInstalled e) {
+      kind("remote-part-installed")
+          .with("startOffset", e.startOffset())
+          .with("endOffset", e.endOffset());
     } else if (event instanceof SnapshotTaken e) {
       kind("snapshot-taken").with("startOffset", e.startOffset()).snapshot(e.snapshot());
     } else if (event instanceof SnapshotInstalled e) {

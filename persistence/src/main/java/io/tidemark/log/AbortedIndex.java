@@ -30,6 +30,17 @@ public final class AbortedIndex {
     this.chunks = chunks;
   }
 
+  /**
+   * @param entries in the order of their markers
+   */
+  public static AbortedIndex of(List<Entry> entries) {
+    AbortedIndex index = EMPTY;
+    for (Entry entry : entries) {
+      index = index.plus(entry);
+    }
+    return index;
+  }
+
   List<Chunk> chunks() {
     return chunks;
   }

@@ -50,7 +50,7 @@ public final class BatchFinder {
    * @throws IOException when the disk fails or an entry is damaged
    */
   public RecordBatch find(LogState log, long offset, long committed) throws IOException {
-    if (offset < log.startOffset()) {
+    if (offset < log.localStartOffset()) {
       return null;
     }
     Run run = runBefore(log, offset);

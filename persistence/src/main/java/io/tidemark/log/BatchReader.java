@@ -184,9 +184,11 @@ public final class BatchReader {
    */
   public Found find(LogState log, long timestamp, long limit) throws IOException {
     Cleaning cleaning = log.cleaning();
-    long cleanedFrom = Math.max(log.startOffset(), cleaning.layout().offsetForTimestamp(timestamp));
+    long cleanedFrom =
+        Math.max(log.localStartOffset(), cleaning.layout().offsetForTimestamp(timestamp));
     Found found = search(log, timestamp, cleanedFrom, Math.min(limit, cleaning.end()));
-    long appendedFrom = Math.max(log.startOffset(), log.layout().offsetForTimestamp(timestamp));
+    long appendedFrom =
+        Math.max(log.localStartOffset(), log.layout().offsetForTimestamp(timestamp));
     return found != null
         ? found
         : search(log, timestamp, Math.max(appendedFrom, cleaning.end()), limit);

@@ -101,6 +101,23 @@ public sealed interface LogEvent {
   record LogStartAdvanced(long startOffset) implements LogEvent {}
 
   /**
+   * Records below this offset are read from the object store, and may be deleted here (KIP-405).
+   *
+   * @param localStartOffset the end of an object
+   */
+  record LocalStartAdvanced(long localStartOffset) implements LogEvent {}
+
+  /**
+   * All local records were removed. The log now has the offsets [{@code startOffset}, {@code
+   * endOffset}), all in the object store.
+   *
+   * @param producers the state at {@code endOffset}
+   */
+  record RemotePartInstalled(
+      long startOffset, long endOffset, LeaderEpochs epochs, ProducerStates producers)
+      implements LogEvent {}
+
+  /**
    * A snapshot of a quorum's log, together with the log's new start. They are one event, so that
    * records are never deleted before the snapshot that replaces them is durable.
    *

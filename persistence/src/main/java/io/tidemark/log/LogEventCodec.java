@@ -8,6 +8,7 @@ import io.tidemark.log.LogEvent.LogRestarted;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogEvent.QuorumVote;
+import io.tidemark.log.LogEvent.RemotePartInstalled;
 import io.tidemark.log.LogEvent.SnapshotInstalled;
 import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
@@ -45,6 +46,9 @@ public final class LogEventCodec {
   /** A kind of its own, because an older release must not take a half copy for a whole log. */
   private static final byte COPY_STARTED = 14;
 
+  private static final byte LOCAL_START_ADVANCED = 15;
+  private static final byte REMOTE_PART_INSTALLED = 16;
+
   private static final ParsedBatches NO_BATCHES = new ParsedBatches(ByteBuffer.allocate(0));
 
   /** Version, kind and the length of the fields. */
@@ -68,6 +72,9 @@ public final class LogEventCodec {
     }
     if (event instanceof SnapshotInstalled installed) {
       return HEAD + installed.snapshot().sizeInBytes();
+    }
+    if (event instanceof RemotePartInstalled installed) {
+      return HEAD + 16 + LogStateCodec.sizeOf(installed.epochs(), installed.producers());
     }
     return HEAD + 40;
   }
@@ -96,6 +103,10 @@ public final class LogEventCodec {
       put(out, HW_CHECKPOINTED, e, (f, it) -> f.putLong(it.highWatermark()));
     } else if (event instanceof LogStartAdvanced e) {
       put(out, START_ADVANCED, e, (f, it) -> f.putLong(it.startOffset()));
+    } else if (event instanceof LogEvent.LocalStartAdvanced e) {
+      put(out, LOCAL_START_ADVANCED, e, (f, it) -> f.putLong(it.localStartOffset()));
+    } else if (event instanceof RemotePartInstalled e) {
+      put(out, REMOTE_PART_INSTALLED, e, LogEventCodec::putInstalled);
     } else if (event instanceof VoteRecorded e) {
       put(out, VOTED, e, (f, it) -> putVote(f, it.vote()));
     } else if (event instanceof VotersRecorded e) {
@@ -114,6 +125,12 @@ public final class LogEventCodec {
     if (event.completed() != null) {
       event.completed().put(out);
     }
+  }
+
+  private static void putInstalled(ByteBuffer out, RemotePartInstalled event) {
+    out.putLong(event.startOffset()).putLong(event.endOffset());
+    LogStateCodec.put(out, event.epochs(), event.producers());
+    TransactionsCodec.put(out, event.producers().transactions());
   }
 
   private static void putCopy(ByteBuffer out, LogRestarted event) {
@@ -183,6 +200,13 @@ public final class LogEventCodec {
           new BatchesCleaned(NO_BATCHES, in.getLong(), in.get() == 0 ? null : CleanedRange.get(in));
       case HW_CHECKPOINTED -> new HighWatermarkCheckpointed(in.getLong());
       case START_ADVANCED -> new LogStartAdvanced(in.getLong());
+      case LOCAL_START_ADVANCED -> new LogEvent.LocalStartAdvanced(in.getLong());
+      case REMOTE_PART_INSTALLED ->
+          new RemotePartInstalled(
+              in.getLong(),
+              in.getLong(),
+              LogStateCodec.epochs(in),
+              LogStateCodec.producers(in).with(TransactionsCodec.get(in)));
       case VOTED -> new VoteRecorded(getVote(in));
       case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
       case SNAPSHOT_TAKEN -> {

@@ -18,8 +18,8 @@ import java.util.List;
  * All facts about a log that are known without reading its records. It is the result of applying
  * its {@link LogEvent}s.
  *
- * <p>Immutable, and cheap to append to. Invariants: start ≤ high watermark ≤ end; epochs and index
- * points lie within [start, end].
+ * <p>Immutable, and cheap to append to. Invariants: start ≤ local start ≤ high watermark ≤ end;
+ * epochs and index points lie within [start, end].
  *
  * @param sequenceNr the number of events so far, which is the last sequence number in the journal
  * @param startOffset the first offset that readers can fetch
@@ -28,6 +28,7 @@ import java.util.List;
  *     high watermark
  * @param bytes total size of all batches that were ever appended
  * @param layout the appended batches that no cleaning pass has replaced
+ * @param localStartOffset records below it are only in the object store; at least the start
  */
 public record LogState(
     long sequenceNr,
@@ -39,7 +40,38 @@ public record LogState(
     ProducerStates producers,
     QuorumLogState quorum,
     Layout layout,
-    Cleaning cleaning) {
+    Cleaning cleaning,
+    long localStartOffset) {
+
+  public LogState {
+    localStartOffset = Math.max(startOffset, localStartOffset);
+  }
+
+  /** A log that has all its records on the local disk. */
+  public LogState(
+      long sequenceNr,
+      long startOffset,
+      long endOffset,
+      long highWatermark,
+      long bytes,
+      LeaderEpochs epochs,
+      ProducerStates producers,
+      QuorumLogState quorum,
+      Layout layout,
+      Cleaning cleaning) {
+    this(
+        sequenceNr,
+        startOffset,
+        endOffset,
+        highWatermark,
+        bytes,
+        epochs,
+        producers,
+        quorum,
+        layout,
+        cleaning,
+        startOffset);
+  }
 
   public static final LogState EMPTY =
       new LogState(
@@ -94,7 +126,8 @@ public record LogState(
         producers.with(others),
         quorum,
         layout,
-        cleaning);
+        cleaning,
+        localStartOffset);
   }
 
   public LogState with(Cleaning other) {
@@ -218,12 +251,50 @@ public record LogState(
       return with(seq, startOffset, endOffset, clampHw(checkpoint.highWatermark()), epochs);
     } else if (event instanceof LogStartAdvanced advanced) {
       return advanceStart(advanced, seq);
+    } else if (event instanceof LogEvent.LocalStartAdvanced advanced) {
+      long local = Math.max(localStartOffset, advanced.localStartOffset());
+      require(local <= endOffset, event);
+      return with(
+              seq,
+              producers.truncateFromStart(local),
+              layout.dropBefore(local, endOffset),
+              cleaning.truncateFromStart(local))
+          .withLocalStart(local);
+    } else if (event instanceof LogEvent.RemotePartInstalled installed) {
+      long start = installed.startOffset();
+      long end = installed.endOffset();
+      require(start <= end, event);
+      LogState empty = restart(new LogRestarted(start), seq);
+      return empty
+          .with(seq, start, end, end, installed.epochs())
+          .with(seq, installed.producers(), empty.layout, empty.cleaning)
+          .withLocalStart(end);
     } else if (event instanceof VoteRecorded recorded) {
       return with(seq, quorum.with(recorded.vote()));
     } else if (event instanceof VotersRecorded recorded) {
       return with(seq, quorum.with(VoterSets.of(recorded.voters())));
     }
     throw new IllegalStateException("unknown event " + event);
+  }
+
+  LogState withLocalStart(long offset) {
+    return new LogState(
+        sequenceNr,
+        startOffset,
+        endOffset,
+        Math.max(highWatermark, offset),
+        bytes,
+        epochs,
+        producers,
+        quorum,
+        layout,
+        cleaning,
+        offset);
+  }
+
+  /** Returns whether some records are only in the object store. */
+  public boolean hasRemotePart() {
+    return startOffset < localStartOffset;
   }
 
   private LogState cleaned(LogEvent.BatchesCleaned event, long seq) {
@@ -279,7 +350,8 @@ public record LogState(
         producers,
         quorum.with(snapshot, before),
         layout.truncateFromStart(start),
-        cleaning);
+        cleaning,
+        localStartOffset);
   }
 
   private LogState append(BatchesAppended event, long seq) {
@@ -304,15 +376,25 @@ public record LogState(
     boolean behindPass = layout.lastSpanPrecedes(cleaning.lastEvent());
     Layout newLayout =
         layout.append(batches.get(0).baseOffset(), seq, size, maxTimestamp, behindPass);
-    long hw = Math.max(start, Math.min(event.highWatermark(), end));
+    long hw = Math.max(localStartOffset, Math.min(event.highWatermark(), end));
     QuorumLogState newQuorum = quorum.with(newVoters.committed(hw));
     return new LogState(
-        seq, start, end, hw, bytes + size, newEpochs, newProducers, newQuorum, newLayout, cleaning);
+        seq,
+        start,
+        end,
+        hw,
+        bytes + size,
+        newEpochs,
+        newProducers,
+        newQuorum,
+        newLayout,
+        cleaning,
+        localStartOffset);
   }
 
   private LogState truncate(LogTruncated event, long seq) {
     long end = event.endOffset();
-    require(startOffset <= end && end <= endOffset, event);
+    require(localStartOffset <= end && end <= endOffset, event);
     if (end < cleaning.highWatermark()) {
       // The cleaner has removed records because of others that are now lost.
       return restart(new LogRestarted(startOffset), seq);
@@ -332,7 +414,8 @@ public record LogState(
         producers.truncateFromEnd(end),
         quorum.with(quorum.voterSets().truncateFromEnd(end)),
         layout.truncateFromEnd(end, seq),
-        cleaning.stopped());
+        cleaning.stopped(),
+        localStartOffset);
   }
 
   private LogState advanceStart(LogStartAdvanced event, long seq) {
@@ -348,11 +431,23 @@ public record LogState(
         producers.truncateFromStart(start),
         quorum,
         layout.truncateFromStart(start),
-        cleaning.truncateFromStart(start));
+        cleaning.truncateFromStart(start),
+        localStartOffset);
   }
 
   private LogState with(long seq, long start, long end, long hw, LeaderEpochs newEpochs) {
-    return new LogState(seq, start, end, hw, bytes, newEpochs, producers, quorum, layout, cleaning);
+    return new LogState(
+        seq,
+        start,
+        end,
+        hw,
+        bytes,
+        newEpochs,
+        producers,
+        quorum,
+        layout,
+        cleaning,
+        localStartOffset);
   }
 
   private LogState with(long seq, ProducerStates newProducers, Layout appended, Cleaning cleaned) {
@@ -366,7 +461,8 @@ public record LogState(
         newProducers,
         quorum,
         appended,
-        cleaned);
+        cleaned,
+        localStartOffset);
   }
 
   private LogState with(long seq, QuorumLogState newQuorum) {
@@ -380,11 +476,12 @@ public record LogState(
         producers,
         newQuorum,
         layout,
-        cleaning);
+        cleaning,
+        localStartOffset);
   }
 
   private long clampHw(long hw) {
-    return Math.max(startOffset, Math.min(hw, endOffset));
+    return Math.max(localStartOffset, Math.min(hw, endOffset));
   }
 
   private void require(boolean holds, LogEvent event) {

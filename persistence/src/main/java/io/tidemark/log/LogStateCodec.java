@@ -16,28 +16,40 @@ import java.util.Map;
  * Encodes a {@link LogState} for a snapshot: a version byte, then its {@link Fields}, big-endian.
  */
 final class LogStateCodec {
+  /** For a log with a remote part. An older release would look for it on the disk. */
+  private static final byte VERSION = 3;
+
   /** For a log that has had a cleaning pass. An older release would skip its cleaned part. */
-  private static final byte VERSION = 2;
+  private static final byte CLEANED = 2;
 
   private static final byte NEVER_CLEANED = 1;
 
   private LogStateCodec() {}
 
-  static int sizeOf(LogState state) {
-    int producers = 4;
-    for (List<Batch> batches : state.producers().asMap().values()) {
-      producers += 16 + batches.size() * 26;
+  private static byte versionOf(LogState state) {
+    return state.hasRemotePart()
+        ? VERSION
+        : state.cleaning().equals(Cleaning.NONE) ? NEVER_CLEANED : CLEANED;
+  }
+
+  static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
+    int bytes = 4 + epochs.entries().size() * 12 + 4;
+    for (List<Batch> batches : producers.asMap().values()) {
+      bytes += 16 + batches.size() * 26;
     }
+    return bytes + TransactionsCodec.sizeOf(producers.transactions());
+  }
+
+  static int sizeOf(LogState state) {
     return 1
         + 4
         + 5 * 8
-        + (4 + state.epochs().entries().size() * 12)
-        + producers
+        + sizeOf(state.epochs(), state.producers())
         + 33
         + sizeOf(state.quorum())
         + sizeOf(state.layout())
-        + TransactionsCodec.sizeOf(state.transactions())
-        + sizeOf(state.cleaning());
+        + (versionOf(state) >= CLEANED ? sizeOf(state.cleaning()) : 0)
+        + (state.hasRemotePart() ? 8 : 0);
   }
 
   private static int sizeOf(Layout layout) {
@@ -47,9 +59,7 @@ final class LogStateCodec {
   }
 
   private static int sizeOf(Cleaning cleaning) {
-    if (cleaning.equals(Cleaning.NONE)) {
-      return 0;
-    }
+
     int running = cleaning.running() == null ? 0 : 3 * 8 + sizeOf(cleaning.running().written());
     return sizeOf(cleaning.layout()) + CleanedRange.BYTES + 4 * 8 + 1 + running;
   }
@@ -63,20 +73,25 @@ final class LogStateCodec {
   }
 
   static void encode(LogState state, ByteBuffer out) {
-    byte version = state.cleaning().equals(Cleaning.NONE) ? NEVER_CLEANED : VERSION;
-    Fields.write(out.put(version), state, LogStateCodec::put);
+    Fields.write(out.put(versionOf(state)), state, LogStateCodec::put);
+  }
+
+  /** Without the transactions. */
+  static void put(ByteBuffer out, LeaderEpochs epochs, ProducerStates producers) {
+    out.putInt(epochs.entries().size());
+    epochs.entries().forEach(e -> out.putInt(e.epoch()).putLong(e.startOffset()));
+    out.putInt(producers.asMap().size());
+    producers
+        .asMap()
+        .forEach(
+            (producerId, batches) ->
+                Fields.write(out.putLong(producerId), batches, LogStateCodec::putBatches));
   }
 
   private static void put(ByteBuffer out, LogState state) {
     out.putLong(state.sequenceNr()).putLong(state.startOffset()).putLong(state.endOffset());
     out.putLong(state.highWatermark()).putLong(state.bytes());
-    out.putInt(state.epochs().entries().size());
-    state.epochs().entries().forEach(e -> out.putInt(e.epoch()).putLong(e.startOffset()));
-    Map<Long, List<Batch>> producers = state.producers().asMap();
-    out.putInt(producers.size());
-    producers.forEach(
-        (producerId, batches) ->
-            Fields.write(out.putLong(producerId), batches, LogStateCodec::putBatches));
+    put(out, state.epochs(), state.producers());
     LogEventCodec.putVote(out, state.vote());
     List<VoterSets.Entry> sets = state.quorum().voterSets().entries();
     out.putInt(sets.size());
@@ -87,8 +102,11 @@ final class LogStateCodec {
     out.putInt(state.quorum().startEpoch());
     put(out, state.layout());
     TransactionsCodec.put(out, state.transactions());
-    if (!state.cleaning().equals(Cleaning.NONE)) {
+    if (versionOf(state) >= CLEANED) {
       put(out, state.cleaning());
+    }
+    if (state.hasRemotePart()) {
+      out.putLong(state.localStartOffset());
     }
   }
 
@@ -171,13 +189,14 @@ final class LogStateCodec {
                       layout(f),
                       Cleaning.NONE)
                   .with(f.hasRemaining() ? TransactionsCodec.get(f) : Transactions.NONE)
-                  .with(version == VERSION ? cleaning(f) : Cleaning.NONE));
+                  .with(version >= CLEANED ? cleaning(f) : Cleaning.NONE)
+                  .withLocalStart(version == VERSION ? f.getLong() : 0));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }
   }
 
-  private static LeaderEpochs epochs(ByteBuffer in) {
+  static LeaderEpochs epochs(ByteBuffer in) {
     List<LeaderEpochs.Entry> entries = new ArrayList<>();
     for (int left = in.getInt(); left > 0; left--) {
       entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
@@ -185,7 +204,7 @@ final class LogStateCodec {
     return LeaderEpochs.of(entries);
   }
 
-  private static ProducerStates producers(ByteBuffer in) {
+  static ProducerStates producers(ByteBuffer in) {
     Map<Long, List<Batch>> producers = new HashMap<>();
     for (int left = in.getInt(); left > 0; left--) {
       producers.put(in.getLong(), Fields.read(in, LogStateCodec::batches));

@@ -58,7 +58,7 @@ public final class LostEvents {
       until = Math.min(until, index.point(span).offset());
     }
     Cleaning cleaning = log.cleaning();
-    long from = Math.max(before, Math.max(log.startOffset(), cleaning.end()));
+    long from = Math.max(before, Math.max(log.localStartOffset(), cleaning.end()));
     // A pass of this log covers all that it has copied from a cleaned part.
     boolean wereCopied = cleaning.began() == 0 && from < Math.min(until, cleaning.highWatermark());
     return cleaning.needsEventIn(first, last) || wereCopied

@@ -272,6 +272,8 @@ public final class PartitionLog
         || event instanceof LogEvent.BatchesCleaned
         || event instanceof LogEvent.CleaningStopped
         || event instanceof LogRestarted
+        || event instanceof LogEvent.LocalStartAdvanced
+        || event instanceof LogEvent.RemotePartInstalled
         || event instanceof SnapshotTaken
         || event instanceof SnapshotInstalled) {
       return space.isWorthFreeing(state);

@@ -2,6 +2,8 @@ package io.tidemark.cluster.internal;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
+import io.tidemark.archive.ArchiveSettings;
+import io.tidemark.archive.ObjectStores;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.TidemarkClient;
@@ -38,6 +40,7 @@ import java.util.Map;
  * @param tailCacheBytes what all tail caches may hold
  * @param maxMessageBytes the largest message that the transport takes
  * @param compressesHeaders whether Artery compresses actor references or manifests
+ * @param archive null without a store for backups
  */
 public record TidemarkSettings(
     int brokerId,
@@ -55,7 +58,8 @@ public record TidemarkSettings(
     int maxDiskUsage,
     long tailCacheBytes,
     int maxMessageBytes,
-    boolean compressesHeaders) {
+    boolean compressesHeaders,
+    ArchiveSettings archive) {
 
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
@@ -75,6 +79,13 @@ public record TidemarkSettings(
     DataChannels.checkSettings(config);
     Connections.checkSettings(config);
     new Quotas(config);
+    if (settings.archive() != null) {
+      try {
+        ObjectStores.open(settings.archive().url(), config).close();
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException("tidemark.backup.url: " + e.getMessage(), e);
+      }
+    }
     SecuritySettings.from(config).checkExposure(config);
     try {
       Storage.checkSettings(config);
@@ -145,7 +156,18 @@ public record TidemarkSettings(
         read.bytes("tidemark.replication.tail-cache", 1 << 20, 64L << 30),
         frame,
         !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
-            || !config.getString(COMPRESSION + ".manifests.max").equals("off"));
+            || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
+        archive(read));
+  }
+
+  private static ArchiveSettings archive(SettingsReader read) {
+    ArchiveSettings archive =
+        new ArchiveSettings(
+            read.text("tidemark.backup.url"),
+            read.millis(
+                "tidemark.backup.upload-interval", Duration.ofMillis(100), Duration.ofDays(1)),
+            (int) read.bytes("tidemark.backup.object-size", 1 << 10, 256 << 20));
+    return archive.url().isEmpty() ? null : archive;
   }
 
   /**

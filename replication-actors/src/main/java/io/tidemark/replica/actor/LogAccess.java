@@ -145,6 +145,7 @@ public final class LogAccess {
     } else if (writing instanceof LogEvent.LogTruncated) {
       cache.truncate(state.endOffset());
     } else if (writing instanceof LogEvent.LogRestarted
+        || writing instanceof LogEvent.RemotePartInstalled
         || writing instanceof LogEvent.SnapshotInstalled) {
       cache.clear();
     }

@@ -1,0 +1,10 @@
+package io.tidemark.archive;
+
+/**
+ * Where and when leaders upload their records.
+ *
+ * @param url see {@link ObjectStores#open}
+ * @param uploadIntervalMs a record waits at most this long before its upload begins
+ * @param objectBytes an upload also begins when this many bytes wait
+ */
+public record ArchiveSettings(String url, long uploadIntervalMs, int objectBytes) {}

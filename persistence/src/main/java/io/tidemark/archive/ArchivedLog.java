@@ -1,0 +1,116 @@
+package io.tidemark.archive;
+
+import io.tidemark.archive.ObjectName.Base;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The listing of a partition's folder. It may have duplicates, unfinished bases, and objects of
+ * histories that an unclean election has ended.
+ *
+ * @param names by their end offsets
+ */
+public record ArchivedLog(List<ObjectName> names) {
+
+  public static ArchivedLog list(PartitionFolder folder) {
+    return new ArchivedLog(folder.list(0, Integer.MAX_VALUE));
+  }
+
+  /** The newest complete base of the range, if there is one, and the objects after it. */
+  public Cover cover(LogRange range) {
+    Cover found = coverAll(range);
+    long start = deletedBelow(range);
+    return found.firstMissingFrom(range.start()) >= start
+        ? found
+        : coverAll(new LogRange(start, range.end(), range.epochs()));
+  }
+
+  private Cover coverAll(LogRange range) {
+    List<ObjectName> objects = new ArrayList<>(newestBase(range));
+    objects.addAll(chain(range, null, objects.isEmpty() ? 0 : objects.get(0).base().end()));
+    return new Cover(range.start(), range.end(), List.copyOf(objects));
+  }
+
+  /** A base relies on all records below its end, so it is of no use for a shorter range. */
+  private List<ObjectName> newestBase(LogRange range) {
+    return names.stream()
+        .map(ObjectName::base)
+        .filter(Objects::nonNull)
+        .distinct()
+        .filter(base -> range.start() < base.end() && base.end() <= range.end())
+        .sorted(Comparator.comparingLong(Base::end).thenComparingInt(Base::leaderEpoch).reversed())
+        .map(base -> new Cover(range.start(), base.end(), chain(range, base, 0)))
+        .filter(Cover::isComplete)
+        .map(Cover::objects)
+        .findFirst()
+        .orElse(List.of());
+  }
+
+  /** Leaves out each object whose offsets another one has, so that offsets count once. */
+  private List<ObjectName> chain(LogRange range, Base base, long from) {
+    List<ObjectName> chain = new ArrayList<>();
+    for (ObjectName name : names) {
+      if (Objects.equals(name.base(), base) && name.end() > from && range.includes(name)) {
+        while (!chain.isEmpty() && chain.get(chain.size() - 1).first() >= name.first()) {
+          chain.remove(chain.size() - 1);
+        }
+        if (chain.isEmpty() || chain.get(chain.size() - 1).end() < name.end()) {
+          chain.add(name);
+        }
+      }
+    }
+    return chain;
+  }
+
+  /** The offset below which the objects of the range may have been deleted on purpose. */
+  private long deletedBelow(LogRange range) {
+    long below = range.start();
+    for (ObjectName mark : names) {
+      if (mark.isDeletionMark()) {
+        int epoch = Math.min(mark.epoch(), range.epochs().latest());
+        long epochEnd = range.epochs().endOffsetFor(epoch, range.end()).endOffset();
+        below = Math.max(below, Math.min(mark.end(), Math.min(epochEnd, range.end())));
+      }
+    }
+    return below;
+  }
+
+  /**
+   * Deletes the objects that no backup needs: those below the log's start, and those that a base
+   * replaces. A running log needs no more than its newest backup.
+   *
+   * <p>An unclean election may bring a lower start, or other records below this one. So objects of
+   * later epochs stay, and a mark tells that leader why older objects are missing.
+   *
+   * @param oldest the partition in the oldest backup that is kept
+   * @param newest the partition in the newest backup
+   */
+  public void deleteUnneeded(PartitionFolder folder, LogRange oldest, LogRange newest) {
+    long start = Math.min(oldest.start(), newest.start());
+    int epoch = oldest.epochs().latest();
+    List<ObjectName> base = newestBase(oldest);
+    long replaced =
+        !base.isEmpty() && newest.includes(base.get(base.size() - 1))
+            ? base.get(0).base().end()
+            : 0;
+    ObjectName mark = ObjectName.deletedBelow(start, epoch);
+    List<ObjectName> unneeded =
+        names.stream()
+            .filter(it -> it.epoch() <= epoch)
+            .filter(
+                it ->
+                    it.isDeletionMark()
+                        ? it.end() < start
+                        : it.end() <= start
+                            || (it.base() == null
+                                ? it.end() <= replaced
+                                : it.base().end() < replaced))
+            .toList();
+    if (unneeded.stream().anyMatch(it -> it.end() <= start)) {
+      folder.put(mark, List.of());
+    }
+    unneeded.forEach(folder::delete);
+  }
+}

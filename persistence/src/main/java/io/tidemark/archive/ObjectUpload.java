@@ -1,0 +1,94 @@
+package io.tidemark.archive;
+
+import io.tidemark.log.AbortedIndex;
+import io.tidemark.log.LogEvent.RemotePartInstalled;
+import io.tidemark.log.LogState;
+import io.tidemark.log.ProducerStates;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.record.Checksums;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The upload of one object.
+ *
+ * @param limit not above the last stable offset, so that the log knows how each transaction of the
+ *     object ends
+ * @param before the producers at {@code from}
+ * @param base null unless the object is a part of a base
+ * @param maxBytes the object ends with the read that reaches this size
+ */
+public record ObjectUpload(
+    LogState log,
+    long from,
+    long limit,
+    ProducerStates before,
+    ObjectName.Base base,
+    int maxBytes) {
+  private static final int RANGE_BYTES = 4 << 20;
+
+  /**
+   * Blocks on the disk and on the store.
+   *
+   * @param wallClockMs ms since the epoch
+   */
+  public ArchivedObject run(BatchSource source, PartitionFolder folder, long wallClockMs) {
+    // With one epoch, the name says which offsets a log has in common with the object.
+    long until =
+        base != null
+            ? limit
+            : Math.min(limit, log.endOffsetFor(log.epochs().epochAt(from)).endOffset());
+    List<ByteBuffer> content = new ArrayList<>();
+    List<Trailer.Range> ranges = new ArrayList<>();
+    ProducerStates producers = before;
+    long next = from;
+    int bytes = 0;
+    while (next < until && bytes < maxBytes) {
+      ByteBuffer read = source.read(next, until, Math.min(RANGE_BYTES, maxBytes / 2)).slice();
+      require(read.hasRemaining(), next);
+      long maxTimestamp = 0;
+      for (RecordBatch batch : RecordBatches.list(read)) {
+        boolean follows = next == from ? batch.baseOffset() <= from : batch.baseOffset() == next;
+        require(follows && batch.leaderEpoch() == log.epochs().epochAt(batch.lastOffset()), next);
+        producers = producers.append(batch, batch.baseOffset(), batch.baseOffset());
+        maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
+        next = batch.nextOffset();
+      }
+      int size = read.limit();
+      ranges.add(new Trailer.Range(next, maxTimestamp, bytes, size, Checksums.of(read, 0, size)));
+      content.add(read);
+      bytes += size;
+    }
+    ObjectName name =
+        new ObjectName(
+            next,
+            RecordBatch.at(content.get(0), 0).baseOffset(),
+            log.epochs().epochAt(next - 1),
+            ranges.stream().mapToLong(Trailer.Range::maxTimestamp).max().orElseThrow(),
+            Math.max(0, wallClockMs),
+            bytes,
+            base);
+    Trailer trailer =
+        new Trailer(
+            List.copyOf(ranges),
+            AbortedIndex.of(log.transactions().aborted().overlapping(from, next)),
+            log.cleaning().range().tombstonesRemovedBelow(),
+            new RemotePartInstalled(
+                log.startOffset(),
+                next,
+                log.epochs().truncateFromEnd(next),
+                producers.truncateFromStart(next)));
+    content.add(trailer.encode());
+    folder.put(name, content);
+    return new ArchivedObject(folder, name, trailer);
+  }
+
+  private static void require(boolean isNext, long offset) {
+    if (!isNext) {
+      throw new IllegalStateException("the log has changed at offset " + offset + " meanwhile");
+    }
+  }
+}

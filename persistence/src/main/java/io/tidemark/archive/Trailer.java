@@ -1,0 +1,87 @@
+package io.tidemark.archive;
+
+import io.tidemark.log.AbortedIndex;
+import io.tidemark.log.LogEvent.RemotePartInstalled;
+import io.tidemark.log.LogEventCodec;
+import io.tidemark.record.Checksums;
+import io.tidemark.record.Fields;
+import io.tidemark.record.NewerVersionException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What follows the batches of an object: a CRC32C of the rest, a version byte, then {@link Fields},
+ * big-endian.
+ *
+ * @param ranges the index: consecutive parts of the batches, each of which is read as a whole
+ * @param aborted the aborted transactions that overlap the object, even if they end after it
+ * @param tombstonesRemovedBelow that of the cleaned log, for the part of a base
+ * @param state the epochs, producers and open transactions at the object's end
+ */
+public record Trailer(
+    List<Range> ranges,
+    AbortedIndex aborted,
+    long tombstonesRemovedBelow,
+    RemotePartInstalled state) {
+  private static final byte VERSION = 1;
+  private static final int ENTRY_BYTES = 32;
+
+  /**
+   * @param end the offset after its last batch
+   * @param crc CRC32C of its bytes. That of a batch covers neither its offset nor its epoch
+   */
+  public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
+
+  ByteBuffer encode() {
+    int entries = ranges.size() + aborted.entries().size();
+    ByteBuffer out = ByteBuffer.allocate(32 + entries * ENTRY_BYTES + LogEventCodec.sizeOf(state));
+    Fields.write(out.putInt(0).put(VERSION), this, Trailer::put);
+    return out.putInt(0, Checksums.of(out, Integer.BYTES, out.position())).flip();
+  }
+
+  private static void put(ByteBuffer out, Trailer trailer) {
+    out.putInt(trailer.ranges.size());
+    for (Range it : trailer.ranges) {
+      out.putLong(it.end).putLong(it.maxTimestamp).putInt(it.position).putInt(it.bytes);
+      out.putInt(it.crc);
+    }
+    List<AbortedIndex.Entry> aborted = trailer.aborted.entries();
+    out.putInt(aborted.size());
+    for (AbortedIndex.Entry it : aborted) {
+      out.putLong(it.producerId()).putLong(it.firstOffset());
+      out.putLong(it.markerOffset()).putLong(it.openFrom());
+    }
+    LogEventCodec.encode(trailer.state, out.putLong(trailer.tombstonesRemovedBelow));
+  }
+
+  /**
+   * Returns null if the checksum is wrong.
+   *
+   * @throws NewerVersionException when only a later release can read it
+   */
+  static Trailer decode(ByteBuffer in) {
+    if (in.remaining() <= Integer.BYTES
+        || in.getInt() != Checksums.of(in, in.position(), in.limit())) {
+      return null;
+    }
+    NewerVersionException.check("the trailer of an object", in.get(), VERSION);
+    return Fields.read(in, Trailer::get);
+  }
+
+  private static Trailer get(ByteBuffer in) {
+    List<Range> ranges = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      ranges.add(new Range(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt()));
+    }
+    List<AbortedIndex.Entry> aborted = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      aborted.add(new AbortedIndex.Entry(in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+    }
+    return new Trailer(
+        List.copyOf(ranges),
+        AbortedIndex.of(aborted),
+        in.getLong(),
+        (RemotePartInstalled) LogEventCodec.decode(in));
+  }
+}
