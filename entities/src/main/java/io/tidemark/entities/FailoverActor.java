@@ -103,7 +103,7 @@ final class FailoverActor extends AbstractActorWithTimers {
         .eventStream()
         .subscribe(getSelf(), ThisActorSystemQuarantinedEvent.class);
     Executor blocking =
-        getContext().getSystem().dispatchers().lookup("akka.actor.default-blocking-io-dispatcher");
+        getContext().getSystem().dispatchers().lookup("tidemark.blocking-dispatcher");
     akka.actor.ActorSystem system = getContext().getSystem();
     Patterns.pipe(
             CompletableFuture.supplyAsync(

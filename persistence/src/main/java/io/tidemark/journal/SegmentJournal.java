@@ -38,7 +38,7 @@ import scala.runtime.BoxedUnit;
  * which events are on disk.
  */
 public final class SegmentJournal extends AsyncWriteJournal {
-  public static final String BLOCKING = "akka.actor.default-blocking-io-dispatcher";
+  public static final String BLOCKING = "tidemark.blocking-dispatcher";
 
   /** With more waiting requests, the writers get groups that are worth waking them. */
   private static final int BACKLOG = 64;

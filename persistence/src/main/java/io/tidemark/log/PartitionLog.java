@@ -126,8 +126,10 @@ public final class PartitionLog
   @Override
   @SuppressWarnings("unchecked")
   public Behavior<Command> apply(TypedActorContext<Command> typed) {
-    return (Behavior<Command>)
-        createEventSourcedBehavior().withEventPublishing(false).onPersistFailure(NOTIFY_OWNER);
+    return RecoveryPermits.request(
+        context,
+        (Behavior<Command>)
+            createEventSourcedBehavior().withEventPublishing(false).onPersistFailure(NOTIFY_OWNER));
   }
 
   @Override
@@ -193,6 +195,7 @@ public final class PartitionLog
   }
 
   private void recovered(LogState state) {
+    RecoveryPermits.release(context);
     long last = lastSequenceNumber(context);
     if (state.sequenceNr() != last) {
       throw new MissingEvents(

@@ -9,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.eventstream.EventStream;
 import akka.actor.typed.javadsl.Adapter;
 import akka.persistence.Persistence;
+import akka.persistence.RecoveryPermitter;
 import akka.persistence.SnapshotProtocol.LoadSnapshot;
 import akka.persistence.SnapshotProtocol.LoadSnapshotResult;
 import akka.persistence.SnapshotSelectionCriteria;
@@ -37,6 +39,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -97,6 +100,43 @@ class PartitionLogTest {
   @Test
   void a_new_log_is_empty() throws IOException {
     assertEquals(LogState.EMPTY, inSystem(kit -> start(kit).state()));
+  }
+
+  @Test
+  void logs_start_while_other_actors_hold_all_of_akkas_permits_to_recover() throws IOException {
+    inSystem(
+        kit -> {
+          akka.actor.ActorRef permitter = Persistence.get(kit.system()).recoveryPermitter();
+          akka.actor.ActorRef entity = Adapter.toClassic(kit.createTestProbe().getRef());
+          for (int i = 0; i < 500; i++) {
+            permitter.tell(RecoveryPermitter.RequestRecoveryPermit$.MODULE$, entity);
+          }
+          // More than the logs' own permits, so each must have returned its permit.
+          for (int i = 0; i < 60; i++) {
+            kit.stop(start(kit).log());
+          }
+          return null;
+        });
+  }
+
+  @Test
+  void a_log_recovers_while_the_application_fills_akkas_blocking_dispatcher() throws IOException {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    inSystem(
+        kit -> {
+          Started first = start(kit);
+          LogState written = first.persist(new LeaderEpochStarted(1, 0));
+          kit.stop(first.log());
+          for (int i = 0; i < 100; i++) {
+            kit.system().dispatchers().lookup(DispatcherSelector.blocking()).execute(end::join);
+          }
+          try {
+            assertEquals(written, start(kit).state());
+          } finally {
+            end.complete(null);
+          }
+          return null;
+        });
   }
 
   @Test

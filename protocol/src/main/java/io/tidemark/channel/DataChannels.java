@@ -91,7 +91,8 @@ public final class DataChannels implements Extension, MessageSender {
     Config config = system.settings().config();
     this.system = system;
     this.resolver = ActorRefResolver.get(system);
-    this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+    this.blocking =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
     this.background = system.dispatchers().lookup(DISPATCHER);
     this.self = system.address();
     this.connections = self.hasGlobalScope() && isEnabled(config) ? Connections.get(system) : null;

@@ -26,7 +26,8 @@ public final class ManagementPort implements ManagementRouteProvider {
   /** For Akka Management. */
   public ManagementPort(ExtendedActorSystem classic) {
     ActorSystem<Void> system = Adapter.toTyped(classic);
-    blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+    blocking =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
     new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);
   }
 

@@ -35,7 +35,8 @@ public final class ClientPortTransport implements BrokerTransport {
 
   public ClientPortTransport(ActorSystem<?> system) {
     this.connections = Connections.get(system);
-    this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+    this.blocking =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
     this.answers = system.executionContext();
   }
 

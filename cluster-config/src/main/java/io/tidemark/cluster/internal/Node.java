@@ -317,7 +317,7 @@ public final class Node implements Extension {
   private CompletionStage<InetSocketAddress> resolve(Liveness.Peer peer) {
     return CompletableFuture.supplyAsync(
         () -> new InetSocketAddress(peer.host(), peer.port()),
-        system.dispatchers().lookup(DispatcherSelector.blocking()));
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
   }
 
   private void peerDied(int brokerId, UUID ended) {
@@ -353,7 +353,9 @@ public final class Node implements Extension {
         new ReplicaFiles(
             storage,
             settings.brokerId(),
-            system.dispatchers().lookup(DispatcherSelector.blocking())),
+            system
+                .dispatchers()
+                .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
         settings.replication().flushTimeMaxMs(),
         this::imageChanged,
         this::controllerMoved,
@@ -375,7 +377,7 @@ public final class Node implements Extension {
       // Not in the broker's actor, whose heartbeats must not wait for the disk or for a port.
       system
           .dispatchers()
-          .lookup(DispatcherSelector.blocking())
+          .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
           .execute(() -> acceptStart(newer.clusterId()));
     }
     liveness.watch(view.peersIn(newer));

@@ -75,7 +75,10 @@ final class NodeDirectory implements MemberDirectory {
   /** Skips the write while another one runs. The message that caused it comes again. */
   private void alone(Runnable write) {
     if (writing.compareAndSet(false, true)) {
-      system.dispatchers().lookup(DispatcherSelector.blocking()).execute(write);
+      system
+          .dispatchers()
+          .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
+          .execute(write);
     }
   }
 }

@@ -83,7 +83,11 @@ public final class NodeJournal implements Streams, NodeObserver {
   void startAfter(CompletionStage<?> registered) {
     needed
         .runAfterBothAsync(
-            registered, this::host, system.dispatchers().lookup(DispatcherSelector.blocking()))
+            registered,
+            this::host,
+            system
+                .dispatchers()
+                .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")))
         .exceptionally(
             failure -> {
               LOG.error(

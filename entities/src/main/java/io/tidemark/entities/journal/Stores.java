@@ -40,7 +40,10 @@ public final class Stores implements Extension {
   private Stores(ActorSystem<?> system) {
     started =
         CompletableFuture.supplyAsync(
-            () -> start(system), system.dispatchers().lookup(DispatcherSelector.blocking()));
+            () -> start(system),
+            system
+                .dispatchers()
+                .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher")));
   }
 
   private static Started start(ActorSystem<?> system) {

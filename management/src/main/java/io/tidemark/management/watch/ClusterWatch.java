@@ -84,7 +84,7 @@ public final class ClusterWatch implements Extension {
                   return Behaviors.same();
                 }),
             "tidemark-history",
-            DispatcherSelector.blocking());
+            DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
     system
         .classicSystem()
         .getEventStream()

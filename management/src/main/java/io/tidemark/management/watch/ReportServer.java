@@ -146,6 +146,8 @@ final class ReportServer extends AbstractActor {
 
   /** Reports of large clusters take milliseconds, which the data path's threads do not have. */
   static Executor executorOf(ActorSystem<?> system) {
-    return system.dispatchers().lookup(DispatcherSelector.blocking());
+    return system
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
   }
 }

@@ -197,7 +197,10 @@ public final class CoordinatorRuntimeActor
           .pipeToSelf(
               CompletableFuture.supplyAsync(
                   offload.work(),
-                  getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking())),
+                  getContext()
+                      .getSystem()
+                      .dispatchers()
+                      .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
               (done, failure) ->
                   failure == null ? new Answered(offload.requestId(), done) : new Failed(failure));
     } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
