@@ -2,7 +2,6 @@ package io.tidemark.archive;
 
 import io.tidemark.archive.ObjectName.Base;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
@@ -40,7 +39,7 @@ public record ArchivedLog(List<ObjectName> names) {
         .filter(Objects::nonNull)
         .distinct()
         .filter(base -> range.start() < base.end() && base.end() <= range.end())
-        .sorted(Comparator.comparingLong(Base::end).thenComparingInt(Base::leaderEpoch).reversed())
+        .sorted(Base.ORDER.reversed())
         .map(base -> new Cover(range.start(), base.end(), chain(range, base, 0)))
         .filter(Cover::isComplete)
         .map(Cover::objects)
@@ -91,10 +90,12 @@ public record ArchivedLog(List<ObjectName> names) {
     long start = Math.min(oldest.start(), newest.start());
     int epoch = oldest.epochs().latest();
     List<ObjectName> base = newestBase(oldest);
-    long replaced =
-        !base.isEmpty() && newest.includes(base.get(base.size() - 1))
-            ? base.get(0).base().end()
-            : 0;
+    Base kept =
+        base.isEmpty()
+                || !newest.includes(base.get(base.size() - 1))
+                || newest.end() < base.get(0).base().end()
+            ? null
+            : base.get(0).base();
     ObjectName mark = ObjectName.deletedBelow(start, epoch);
     List<ObjectName> unneeded =
         names.stream()
@@ -103,14 +104,18 @@ public record ArchivedLog(List<ObjectName> names) {
                 it ->
                     it.isDeletionMark()
                         ? it.end() < start
-                        : it.end() <= start
-                            || (it.base() == null
-                                ? it.end() <= replaced
-                                : it.base().end() < replaced))
+                        : it.end() <= start || replaces(kept, it))
             .toList();
     if (unneeded.stream().anyMatch(it -> it.end() <= start)) {
       folder.put(mark, List.of());
     }
     unneeded.forEach(folder::delete);
+  }
+
+  private static boolean replaces(Base base, ObjectName name) {
+    return base != null
+        && (name.base() == null
+            ? name.end() <= base.end()
+            : Base.ORDER.compare(name.base(), base) < 0);
   }
 }

@@ -38,6 +38,30 @@ public record Cover(long start, long end, List<ObjectName> objects) {
     return i < objects.size() && objects.get(i).first() <= offset ? objects.get(i) : null;
   }
 
+  /**
+   * The end of the last object that retention deletes; {@code from} if there is none.
+   *
+   * @param limit only the objects up to this offset count
+   * @param retentionBytes size of the records to keep; −1 keeps all
+   * @param oldestTimestamp records with this timestamp or a later one are kept, in ms since the
+   *     epoch
+   */
+  public long expiredTo(long from, long limit, long retentionBytes, long oldestTimestamp) {
+    int first = indexOf(from);
+    int until = indexOf(limit);
+    int kept = retentionBytes < 0 ? first : until;
+    for (long bytes = 0; kept > first && bytes < retentionBytes; ) {
+      ObjectName object = objects.get(--kept);
+      long own =
+          object.end() - Math.max(object.first(), kept == 0 ? 0 : objects.get(kept - 1).end());
+      bytes += (long) ((double) object.bytes() * own / (object.end() - object.first()));
+    }
+    while (kept < until && objects.get(kept).agesFrom() < oldestTimestamp) {
+      kept++;
+    }
+    return kept > first ? objects.get(kept - 1).end() : from;
+  }
+
   /** The end of the base; 0 without one. Batches below it may have gaps. */
   public long cleanedHighWatermark() {
     return objects.isEmpty() || objects.get(0).base() == null ? 0 : objects.get(0).base().end();

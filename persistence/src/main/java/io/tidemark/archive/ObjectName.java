@@ -1,5 +1,6 @@
 package io.tidemark.archive;
 
+import java.util.Comparator;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,7 +27,13 @@ public record ObjectName(
    * @param leaderEpoch that of the leader that uploaded it
    * @param pass that leader's cleaning pass
    */
-  public record Base(long end, int leaderEpoch, long pass) {}
+  public record Base(long end, int leaderEpoch, long pass) {
+    /** Older bases first. */
+    public static final Comparator<Base> ORDER =
+        Comparator.comparingLong(Base::end)
+            .thenComparingInt(Base::leaderEpoch)
+            .thenComparingLong(Base::pass);
+  }
 
   private static final Pattern FORM =
       Pattern.compile(

@@ -33,6 +33,12 @@ public record Trailer(
    */
   public record Range(long end, long maxTimestamp, int position, int bytes, int crc) {}
 
+  /** An estimate. */
+  long heapBytes() {
+    return 4L * LogEventCodec.sizeOf(state)
+        + (long) ENTRY_BYTES * (ranges.size() + aborted.entries().size());
+  }
+
   ByteBuffer encode() {
     int entries = ranges.size() + aborted.entries().size();
     ByteBuffer out = ByteBuffer.allocate(32 + entries * ENTRY_BYTES + LogEventCodec.sizeOf(state));

@@ -201,8 +201,7 @@ public final class BatchReader {
         return null;
       }
       for (RecordBatch batch : batches) {
-        Found found =
-            batch.maxTimestamp() < timestamp ? null : firstIn(batch, timestamp, from, limit);
+        Found found = firstIn(batch, timestamp, from, limit);
         if (found != null) {
           return found;
         }
@@ -212,7 +211,13 @@ public final class BatchReader {
     return null;
   }
 
-  private static Found firstIn(RecordBatch batch, long timestamp, long from, long limit) {
+  /**
+   * The first record in [{@code from}, {@code limit}) with this timestamp or a later one, or null.
+   */
+  public static Found firstIn(RecordBatch batch, long timestamp, long from, long limit) {
+    if (batch.maxTimestamp() < timestamp) {
+      return null;
+    }
     for (RecordReader record = batch.reader(); record.next(); ) {
       boolean served = record.offset() >= from && record.offset() < limit;
       if (served && record.timestamp() >= timestamp) {

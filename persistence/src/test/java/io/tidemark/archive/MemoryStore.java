@@ -7,7 +7,16 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /** A store for tests and the simulator. */
 public class MemoryStore implements ObjectStore {
-  private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private final NavigableMap<String, byte[]> objects;
+
+  public MemoryStore() {
+    this.objects = new ConcurrentSkipListMap<>();
+  }
+
+  /** Shares the other store's objects, for a subclass that changes a call. */
+  public MemoryStore(MemoryStore other) {
+    this.objects = other.objects;
+  }
 
   @Override
   public void put(String name, List<ByteBuffer> content) {

@@ -20,6 +20,7 @@ import java.util.List;
  * @param regions the batches in their files, instead of {@code records}; only for a request with
  *     {@code zeroCopy}. The client receives them as {@code records}
  * @param cleaned the cleaned part of the log that the records come from
+ * @param archived the part of the log in the object store; only for followers
  */
 public record FetchResponse(
     ErrorCode error,
@@ -32,7 +33,8 @@ public record FetchResponse(
     int preferredReadReplica,
     ByteBuffer records,
     List<FileRegion> regions,
-    Cleaned cleaned)
+    Cleaned cleaned,
+    Archived archived)
     implements ReplicaResponse {
 
   /** An answer with its records in memory. */
@@ -57,7 +59,8 @@ public record FetchResponse(
         preferredReadReplica,
         records,
         List.of(),
-        Cleaned.NONE);
+        Cleaned.NONE,
+        Archived.NONE);
   }
 
   /**
@@ -80,6 +83,30 @@ public record FetchResponse(
               part.pass(),
               part.range().tombstonesRemovedBelow(),
               part.range().firstDirty());
+    }
+  }
+
+  /**
+   * The part of a leader's log that is in the object store.
+   *
+   * @param offset the archived offset; a cleaning pass relies only on the records below it
+   * @param stableOffset the last stable offset of a log that ends there
+   * @param localStartOffset the leader has the records below it only in the store; 0 for none
+   * @param lastRemoteEpoch the epoch of the last such record; −1 for none
+   */
+  public record Archived(
+      long offset, long stableOffset, long localStartOffset, int lastRemoteEpoch) {
+    /** Without a store, nothing waits for an upload. */
+    public static final Archived NONE = new Archived(Long.MAX_VALUE, Long.MAX_VALUE, 0, -1);
+
+    public static final Archived UNKNOWN = new Archived(0, 0, 0, -1);
+
+    /** With the local start of this log. */
+    public Archived in(LogState log) {
+      long local = log.hasRemotePart() ? log.localStartOffset() : 0;
+      return local == localStartOffset
+          ? this
+          : new Archived(offset, stableOffset, local, log.epochs().epochAt(local - 1));
     }
   }
 
@@ -135,7 +162,8 @@ public record FetchResponse(
         -1,
         NO_RECORDS,
         List.of(),
-        Cleaned.of(log.cleaning()));
+        Cleaned.of(log.cleaning()),
+        Archived.NONE);
   }
 
   public FetchResponse with(Cleaned part) {
@@ -150,7 +178,26 @@ public record FetchResponse(
         preferredReadReplica,
         records,
         regions,
-        part);
+        part,
+        archived);
+  }
+
+  public FetchResponse with(Archived part) {
+    return part.equals(archived)
+        ? this
+        : new FetchResponse(
+            error,
+            highWatermark,
+            lastStableOffset,
+            logStartOffset,
+            diverging,
+            currentLeader,
+            abortedTransactions,
+            preferredReadReplica,
+            records,
+            regions,
+            cleaned,
+            part);
   }
 
   public FetchResponse divergingAt(int epoch, long endOffset) {
@@ -165,7 +212,8 @@ public record FetchResponse(
         preferredReadReplica,
         records,
         regions,
-        cleaned);
+        cleaned,
+        archived);
   }
 
   /** Returns the answer with a closer replica for the reader. */
@@ -181,7 +229,8 @@ public record FetchResponse(
         replica,
         records,
         regions,
-        cleaned);
+        cleaned,
+        archived);
   }
 
   public FetchResponse withRecords(ByteBuffer newRecords) {
@@ -200,7 +249,8 @@ public record FetchResponse(
         preferredReadReplica,
         newRecords,
         List.of(),
-        cleaned);
+        cleaned,
+        archived);
   }
 
   public FetchResponse withRegions(List<FileRegion> stored) {
@@ -215,7 +265,8 @@ public record FetchResponse(
         preferredReadReplica,
         NO_RECORDS,
         stored,
-        cleaned);
+        cleaned,
+        archived);
   }
 
   /** The size of the batches, wherever they are. */

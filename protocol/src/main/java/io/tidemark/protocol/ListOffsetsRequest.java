@@ -32,7 +32,9 @@ public record ListOffsetsRequest(
      */
     LATEST,
     /** The first record with this timestamp or a later one. */
-    AT_TIME
+    AT_TIME,
+    /** The first record that is on the disk, and not only in the object store (KIP-405). */
+    EARLIEST_LOCAL
   }
 
   @Override

@@ -103,6 +103,11 @@ final class WireFormat {
           .putLong(cleaned.tombstonesRemovedBelow())
           .putLong(cleaned.end());
     }
+    FetchResponse.Archived archived = r.archived();
+    if (!archived.equals(FetchResponse.Archived.NONE)) {
+      out.put((byte) 1).putLong(archived.offset()).putLong(archived.stableOffset());
+      out.putLong(archived.localStartOffset()).putInt(archived.lastRemoteEpoch());
+    }
   }
 
   static FetchResponse fetchResponse(ByteBuffer in) {
@@ -119,7 +124,10 @@ final class WireFormat {
         List.of(),
         in.hasRemaining() && in.get() != 0
             ? new FetchResponse.Cleaned(in.getLong(), in.getLong(), in.getLong(), in.getLong())
-            : FetchResponse.Cleaned.NONE);
+            : FetchResponse.Cleaned.NONE,
+        in.hasRemaining() && in.get() != 0
+            ? new FetchResponse.Archived(in.getLong(), in.getLong(), in.getLong(), in.getInt())
+            : FetchResponse.Archived.NONE);
   }
 
   private static List<AbortedTransaction> aborted(ByteBuffer in) {

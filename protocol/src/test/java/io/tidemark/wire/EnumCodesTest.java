@@ -19,7 +19,7 @@ class EnumCodesTest {
         EnumCodes::of,
         EnumCodes::isolation);
     assertCodes(
-        List.of(Position.EARLIEST, Position.LATEST, Position.AT_TIME),
+        List.of(Position.EARLIEST, Position.LATEST, Position.AT_TIME, Position.EARLIEST_LOCAL),
         EnumCodes::of,
         EnumCodes::position);
   }

@@ -253,7 +253,8 @@ final class ReplicaViews {
             config.retentionMs(),
             config.timestamps(),
             TopicName.isInternal(topic.name()),
-            config.compaction()),
+            config.compaction(),
+            config.tiering()),
         peers);
   }
 

@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
  *     keeps all
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
  * @param compaction null if the topic is not compacted
+ * @param tiering null if the topic is not tiered
  */
 public record TopicConfig(
     int minInsyncReplicas,
@@ -30,7 +31,8 @@ public record TopicConfig(
     long retentionBytes,
     long retentionMs,
     TimestampRules timestamps,
-    CompactionSettings compaction) {
+    CompactionSettings compaction,
+    Tiering tiering) {
 
   public static final String MIN_INSYNC_REPLICAS = "min-insync-replicas";
   public static final String UNCLEAN_LEADER_ELECTION = "unclean-leader-election";
@@ -46,7 +48,14 @@ public record TopicConfig(
   public static final String MIN_CLEANABLE_DIRTY_RATIO = "min.cleanable.dirty.ratio";
   public static final String MIN_COMPACTION_LAG = "min.compaction.lag.ms";
   public static final String MAX_COMPACTION_LAG = "max.compaction.lag.ms";
+  public static final String REMOTE_STORAGE = "remote.storage.enable";
+  public static final String LOCAL_RETENTION_BYTES = "local.retention.bytes";
+  public static final String LOCAL_RETENTION_TIME = "local.retention.ms";
   public static final long UNLIMITED = -1;
+
+  /** The settings of tiering. They have the same names and values as in Kafka. */
+  private static final Set<String> TIERING =
+      Set.of(REMOTE_STORAGE, LOCAL_RETENTION_BYTES, LOCAL_RETENTION_TIME);
 
   /** The settings of compaction. They have the same names and values as in Kafka. */
   public static final Set<String> COMPACTION =
@@ -66,15 +75,12 @@ public record TopicConfig(
           "follower.replication.throttled.replicas",
           "index.interval.bytes",
           "leader.replication.throttled.replicas",
-          "local.retention.bytes",
-          "local.retention.ms",
           "max.decompressed.message.bytes",
           "preallocate",
           "remote.copy.lag.bytes",
           "remote.copy.lag.ms",
           "remote.log.copy.disable",
           "remote.log.delete.on.disable",
-          "remote.storage.enable",
           "segment.bytes",
           "segment.index.bytes",
           "segment.jitter.ms",
@@ -119,6 +125,7 @@ public record TopicConfig(
         retentionBytes,
         retentionMs,
         TimestampRules.upTo(timestampAfterMaxMs),
+        null,
         null);
   }
 
@@ -140,21 +147,35 @@ public record TopicConfig(
         deletes ? parsed.retentionBytes : UNLIMITED,
         deletes ? parsed.retentionMs : UNLIMITED,
         parsed.timestamps,
-        policy.contains("compact") ? compaction : null);
+        policy.contains("compact") ? compaction : null,
+        tieringOf(configs, policy));
+  }
+
+  /** Kafka's default is −2: as much as the topic keeps. So nothing leaves the disks earlier. */
+  private static Tiering tieringOf(Map<String, String> configs, String policy) {
+    Tiering tiering =
+        new Tiering(
+            Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_BYTES, -2, UNLIMITED)),
+            Math.max(UNLIMITED, numberIn(configs, LOCAL_RETENTION_TIME, -2, UNLIMITED)));
+    boolean enabled = flag(REMOTE_STORAGE, configs.getOrDefault(REMOTE_STORAGE, "false"));
+    if (enabled && policy.contains("compact")) {
+      throw refused(REMOTE_STORAGE, "true", "false, because the topic is compacted");
+    }
+    return enabled ? tiering : null;
   }
 
   private static CompactionSettings compactionOf(Map<String, String> configs) {
     CompactionSettings defaults = CompactionSettings.DEFAULT;
-    long minLag = millis(configs, MIN_COMPACTION_LAG, 0, defaults.minLagMs());
+    long minLag = numberIn(configs, MIN_COMPACTION_LAG, 0, defaults.minLagMs());
     String ratio = configs.get(MIN_CLEANABLE_DIRTY_RATIO);
     return new CompactionSettings(
-        millis(configs, DELETE_RETENTION, 0, defaults.deleteRetentionMs()),
+        numberIn(configs, DELETE_RETENTION, 0, defaults.deleteRetentionMs()),
         ratio == null ? defaults.minCleanableDirtyRatio() : ratio(MIN_CLEANABLE_DIRTY_RATIO, ratio),
         minLag,
-        millis(configs, MAX_COMPACTION_LAG, Math.max(1, minLag), defaults.maxLagMs()));
+        numberIn(configs, MAX_COMPACTION_LAG, Math.max(1, minLag), defaults.maxLagMs()));
   }
 
-  private static long millis(Map<String, String> configs, String key, long least, long absent) {
+  private static long numberIn(Map<String, String> configs, String key, long least, long absent) {
     return configs.containsKey(key)
         ? number(key, configs.get(key), least, Long.MAX_VALUE, "")
         : absent;
@@ -235,11 +256,12 @@ public record TopicConfig(
         bytes,
         ms,
         new TimestampRules(beforeMax, afterMax, logAppendTime),
+        null,
         null);
   }
 
   private static void requireKnown(String key, String value) {
-    if (!WITHOUT_EFFECT.contains(key) && !COMPACTION.contains(key)) {
+    if (!WITHOUT_EFFECT.contains(key) && !COMPACTION.contains(key) && !TIERING.contains(key)) {
       throw refused(
           "unknown setting " + key,
           value,
@@ -257,7 +279,10 @@ public record TopicConfig(
               DELETE_RETENTION,
               MIN_CLEANABLE_DIRTY_RATIO,
               MIN_COMPACTION_LAG,
-              MAX_COMPACTION_LAG));
+              MAX_COMPACTION_LAG,
+              REMOTE_STORAGE,
+              LOCAL_RETENTION_BYTES,
+              LOCAL_RETENTION_TIME));
     }
   }
 

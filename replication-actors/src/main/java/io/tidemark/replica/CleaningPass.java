@@ -7,6 +7,7 @@ import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.log.compaction.CleanerProgress.Marked;
 import io.tidemark.log.compaction.CleanerSizes;
 import io.tidemark.log.compaction.PassPlan;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.replica.CompactionSchedule.Moment;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
@@ -59,9 +60,13 @@ final class CleaningPass {
   private final UUID salt;
   private final boolean erases;
 
+  /** Whether it cleans records that are not uploaded after a short wait. */
+  private final boolean urgent;
+
   private Phase phase = Phase.STARTING;
   private long deadline = Long.MAX_VALUE;
   private long stepBegan;
+  private long settlingSince;
 
   /** The log's end at the first event of the pass. */
   private long end;
@@ -84,7 +89,9 @@ final class CleaningPass {
       CompactionSchedule schedule,
       CleanerSizes sizes,
       UUID salt,
-      boolean erases) {
+      boolean erases,
+      boolean urgent) {
+    this.urgent = urgent;
     this.writer = writer;
     this.schedule = schedule;
     this.sizes = sizes;
@@ -112,6 +119,7 @@ final class CleaningPass {
     if (event instanceof LogEvent.CleaningStarted) {
       end = log.endOffset();
       phase = Phase.SETTLING;
+      settlingSince = step.now();
       deadline = step.now() + SETTLE_NANOS;
     } else if (event instanceof LogEvent.BatchesCleaned
         && log.cleaning().pass() == log.sequenceNr()) {
@@ -131,12 +139,18 @@ final class CleaningPass {
    *
    * @param limit see {@link ReplicaInput.LimitCompaction}
    */
-  void advance(Moment at, long highWatermark, long limit, Step step) {
+  void advance(Moment at, long highWatermark, long limit, UploadLimit uploads, Step step) {
     LogState log = at.log();
-    if (phase == Phase.SETTLING
-        && (log.lastStableOffset(highWatermark) >= end || step.now() >= deadline)) {
-      long stable = Math.min(end, log.lastStableOffset(highWatermark));
-      if (highWatermark < log.cleaning().highWatermark()
+    long settled = Math.min(end, log.lastStableOffset(highWatermark));
+    boolean lacksUpload = urgent && !uploads.allows(log, settled);
+    if (phase == Phase.SETTLING) {
+      deadline = settlingSince + Math.max(SETTLE_NANOS, lacksUpload ? uploads.waitNanos() : 0);
+    }
+    if (phase == Phase.SETTLING && (settled == end && !lacksUpload || step.now() >= deadline)) {
+      FetchResponse.Archived archived = (lacksUpload ? UploadLimit.NONE : uploads).archived();
+      long stable = Math.min(settled, archived.stableOffset());
+      long reliedOn = Math.min(highWatermark, archived.offset());
+      if (reliedOn < log.cleaning().highWatermark()
           || stable < Math.max(log.startOffset(), log.cleaning().end())) {
         outcome = new Outcome.Obsolete();
         return;
@@ -144,7 +158,7 @@ final class CleaningPass {
       began = at;
       cleaner =
           new Cleaner(
-              new PassPlan(log, stable, highWatermark, schedule.retained(at, limit), salt), sizes);
+              new PassPlan(log, stable, reliedOn, schedule.retained(at, limit), salt), sizes);
       work(step);
     } else if (cleaner != null && highWatermark < cleaner.plan().highWatermark()) {
       // This replica could become a leader whose high watermark is below its cleaned one.
@@ -162,6 +176,11 @@ final class CleaningPass {
     deadline = step.now() + STEP_MAX_SECONDS * 1_000 * ReplicaSettings.NANOS_PER_MS;
     stepBegan = step.now();
     step.add(new ReplicaEffect.Clean(cleaner));
+  }
+
+  /** The offset up to which the pass waits for an upload; 0 for none. */
+  long awaitedUpload() {
+    return urgent && phase == Phase.SETTLING ? end : 0;
   }
 
   /** Returns whether a step is outstanding. */

@@ -59,6 +59,11 @@ final class Compaction {
   /** Null while the topic is not compacted. */
   private CompactionSchedule schedule;
 
+  private UploadLimit uploads = UploadLimit.NONE;
+
+  /** Whether the disk had little room at the last check. Passes then do not wait for long. */
+  private boolean needsSpace;
+
   private CleaningPass pass;
   private boolean passIsRequested;
 
@@ -97,6 +102,17 @@ final class Compaction {
     return limit < 0 ? Long.MAX_VALUE : limit;
   }
 
+  void limitBy(UploadLimit newer) {
+    uploads = newer;
+  }
+
+  /** The offset up to which a pass waits for an upload; 0 for none. */
+  long awaitedUpload() {
+    return pass == null
+        ? 0
+        : Math.min(pass.awaitedUpload(), writer.log().lastStableOffset(highWatermark));
+  }
+
   /** Follows each input of the replica. */
   void advance(PartitionView newView, long newHighWatermark, long newLimit, Step step) {
     limit = newLimit;
@@ -108,7 +124,7 @@ final class Compaction {
       configure(settings, step);
     }
     if (pass != null && pass.outcome() == null) {
-      pass.advance(moment(step), highWatermark, limit(), step);
+      pass.advance(moment(step), highWatermark, limit(), uploads, step);
     }
     if (pass != null && pass.outcome() != null) {
       ended(pass.outcome(), step);
@@ -167,6 +183,8 @@ final class Compaction {
       return;
     }
     clockDifference = check.wallClockMs() - step.now() / MS;
+    needsSpace =
+        check.disk().nearlyFull() || check.disk().freeBytes() < 2 * writer.log().liveBytes();
     Moment at = moment(step);
     catchUps.look(followers, view.state().isr(), at.now());
     boolean due =
@@ -185,8 +203,19 @@ final class Compaction {
   private Moment moment(Step step) {
     LogState log = writer.log();
     long now = step.now() / MS;
-    return new Moment(
-        log, Math.min(limit(), log.lastStableOffset(highWatermark)), now, now + clockDifference);
+    return new Moment(log, Math.min(limit(), stableOffset()), now, now + clockDifference);
+  }
+
+  private boolean isUrgent() {
+    return needsSpace || !waiting.isEmpty();
+  }
+
+  /** The records below this offset are stable, and need not wait for their upload. */
+  private long stableOffset() {
+    long stable = writer.log().lastStableOffset(highWatermark);
+    return isUrgent()
+        ? stable
+        : Math.min(stable, Math.max(writer.log().startOffset(), uploads.archived().stableOffset()));
   }
 
   /** Why a due pass cannot start; null if it can. */
@@ -199,15 +228,24 @@ final class Compaction {
     if (awaitsStep) {
       return "a read of the last pass has not ended";
     }
+    if (at.log().hasRemotePart()) {
+      String reason = "the topic was tiered, and has records that are only in the object store";
+      fail(ErrorCode.INVALID_REQUEST, reason, step);
+      return reason;
+    }
     if (!waiting.isEmpty()) {
       return null;
+    }
+    if (uploads.isUploadingBase() && !disk.nearlyFull()
+        || !needsSpace && !uploads.allows(at.log(), 0)) {
+      return "the cleaned log is being uploaded";
     }
     if (at.now() < retryAt) {
       nextCheckNanos = Math.min(nextCheckNanos, retryAt * MS);
       return "the last pass failed: " + status.failure();
     }
     boolean inSync = view.state().isr().containsAll(view.state().replicas());
-    boolean needsSpace = disk.nearlyFull() || disk.freeBytes() < 2 * at.log().liveBytes();
+
     boolean waitsForDown = schedule.mayWait(at) && at.now() - dueSince < OUT_OF_SYNC_WAIT_MS;
     boolean mayWait = !needsSpace && (waitsForDown || catchUps.isAnyAdvancing(at.now()));
     return !inSync && mayWait ? "a replica is out of sync" : null;
@@ -221,7 +259,7 @@ final class Compaction {
     }
     passIsRequested = !waiting.isEmpty();
     boolean erases = passIsRequested || schedule.settings().hasMaxLag();
-    pass = new CleaningPass(writer, schedule, turn.sizes(), salt, erases);
+    pass = new CleaningPass(writer, schedule, turn.sizes(), salt, erases, isUrgent());
     pass.start(step);
     return "the pass is still running";
   }
@@ -295,7 +333,7 @@ final class Compaction {
   }
 
   private void reportOverdue(Moment at, String obstacle) {
-    long stable = at.log().lastStableOffset(highWatermark);
+    long stable = stableOffset();
     if (stable >= unstableOffset) {
       unstableOffset = at.log().endOffset();
       unstableSince = at.now();
@@ -306,7 +344,10 @@ final class Compaction {
     if (settings.hasMaxLag() && unstableSince < since) {
       since = unstableSince;
       reason =
-          "the record at offset %d is not committed, or its transaction is open".formatted(stable);
+          (stable < at.log().lastStableOffset(highWatermark)
+                  ? "the record at offset %d is not uploaded"
+                  : "the record at offset %d is not committed, or its transaction is open")
+              .formatted(stable);
     }
     long allowed =
         settings.hasMaxLag() ? Math.max(1_000, settings.maxLagMs() / 2) : 2 * OUT_OF_SYNC_WAIT_MS;

@@ -1,8 +1,10 @@
 package io.tidemark.replica;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.LogStartAdvanced;
 import io.tidemark.log.LogState;
+import io.tidemark.metadata.Tiering;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.replication.LeaderCore;
@@ -20,7 +22,8 @@ import java.util.List;
  *
  * <p>Invariants: it is never above the high watermark, so only committed records are deleted. A
  * deletion is confirmed when all in-sync replicas have done it, so that no later leader has the
- * records.
+ * records. It passes the archived offset only when the disk is nearly full. The local start of a
+ * tiered log never does, and is always the end of an object.
  */
 final class LogStart {
   private static final int MAX_WAITING = 1_000;
@@ -39,15 +42,25 @@ final class LogStart {
   private final LeaderCore leader;
   private final InSyncReplicas isr;
   private final LogWriter writer;
+
+  /** Null without an object store. */
+  private final Uploads uploads;
+
   private final List<Waiting> waiting = new ArrayList<>();
 
   /** The highest start offset that is written or being written. */
   private long requestedStart;
 
+  private long requestedLocalStart;
+
+  /** The highest offset of a delete request. It may wait for an upload. */
+  private long deletedTo;
+
   /** Total appended bytes at the last retention check. */
   private long checkedAtBytes;
 
-  LogStart(LeaderCore leader, InSyncReplicas isr, LogWriter writer) {
+  LogStart(LeaderCore leader, InSyncReplicas isr, LogWriter writer, Uploads uploads) {
+    this.uploads = uploads;
     this.leader = leader;
     this.isr = isr;
     this.writer = writer;
@@ -55,24 +68,78 @@ final class LogStart {
     this.checkedAtBytes = writer.log().bytes();
   }
 
-  /**
-   * @param wallClockMs ms since the epoch; a clock that is ahead deletes records early
-   */
-  void checkRetention(TopicRules topic, long wallClockMs, Step step) {
+  /** A clock that is ahead deletes records early. */
+  void checkRetention(TopicRules topic, ReplicaInput.CheckRetention check, Step step) {
     LogState log = writer.log();
     checkedAtBytes = log.bytes();
-    long oldest =
-        topic.retentionMs() == TopicRules.UNLIMITED
-            ? Long.MIN_VALUE
-            : wallClockMs - topic.retentionMs();
-    long start = log.startAfterRetention(topic.retentionBytes(), oldest, leader.highWatermark());
+    long oldest = oldest(topic.retentionMs(), check);
+    long expired =
+        log.hasRemotePart()
+            ? expiredObjects(log.startOffset(), topic.retentionBytes(), oldest)
+            : log.startAfterRetention(topic.retentionBytes(), oldest, leader.highWatermark());
+    long start = check.diskNearlyFull() ? expired : uploadedOf(expired);
     if (start > requestedStart) {
       step.add(
           new ReplicaEffect.Report(
               false,
               "retention deletes the offsets %d to %d".formatted(log.startOffset(), start - 1)));
     }
-    advance(start, step);
+    advance(Math.max(start, withoutObjects()), step);
+    if (uploads != null && check.diskNearlyFull()) {
+      advance(deletedTo, step);
+    }
+    if (topic.tiering() != null) {
+      advanceLocalStart(topic.tiering(), check, step);
+    }
+  }
+
+  private static long oldest(long retentionMs, ReplicaInput.CheckRetention check) {
+    return retentionMs == TopicRules.UNLIMITED ? Long.MIN_VALUE : check.wallClockMs() - retentionMs;
+  }
+
+  private long expiredObjects(long from, long retentionBytes, long oldest) {
+    if (uploads == null || uploads.cover() == null) {
+      return from;
+    }
+    long limit = Math.min(uploads.archivedOffset(), leader.highWatermark());
+    return uploads.cover().expiredTo(from, limit, retentionBytes, oldest);
+  }
+
+  /** A topic that was compacted earlier is tiered when its cleaned part has expired. */
+  private void advanceLocalStart(Tiering tiering, ReplicaInput.CheckRetention check, Step step) {
+    LogState log = writer.log();
+    long from = Math.max(log.localStartOffset(), Math.max(requestedStart, requestedLocalStart));
+    long local = expiredObjects(from, tiering.localBytes(), oldest(tiering.localMs(), check));
+    if (local > from
+        && log.startOffset()
+            >= Math.max(log.cleaning().highWatermark(), uploads.cover().cleanedHighWatermark())) {
+      requestedLocalStart = local;
+      writer.write(new LogEvent.LocalStartAdvanced(local), step);
+    }
+  }
+
+  /** How far the start may move towards this offset. The upload of the rest begins. */
+  private long uploadedOf(long start) {
+    if (uploads == null) {
+      return start;
+    }
+    uploads.request(start);
+    return Math.min(start, uploads.archivedOffset());
+  }
+
+  /** After an unclean election, the log may have offsets again whose objects are deleted. */
+  private long withoutObjects() {
+    return uploads == null || uploads.cover() == null
+        ? 0
+        : Math.min(uploads.cover().start(), leader.highWatermark());
+  }
+
+  /** The archived offset has changed. */
+  void uploaded(TopicRules topic, Step step) {
+    advance(Math.max(withoutObjects(), uploadedOf(deletedTo)), step);
+    if (topic.hasRetention()) {
+      step.add(new ReplicaEffect.CheckRetention());
+    }
   }
 
   void delete(long token, DeleteRecordsRequest request, Step step) {
@@ -90,12 +157,23 @@ final class LogStart {
       return;
     }
     waiting.add(new Waiting(token, offset, step.now() + TIMEOUT_NANOS));
-    advance(offset, step);
+    deletedTo = Math.max(deletedTo, offset);
+    advance(uploadedOf(offset), step);
+    if (requestedStart < offset) {
+      // It tells whether the disk is nearly full.
+      step.add(new ReplicaEffect.CheckRetention());
+    }
     confirm(step);
   }
 
   private void advance(long start, Step step) {
     if (start > requestedStart) {
+      if (uploads != null
+          && start > Math.max(uploads.archivedOffset(), writer.log().localStartOffset())) {
+        String message =
+            "the disk is nearly full, so the offsets below %d are deleted before their upload; backups that need them stay incomplete";
+        step.add(new ReplicaEffect.Report(true, message.formatted(start)));
+      }
       requestedStart = start;
       writer.write(new LogStartAdvanced(start), step);
     }

@@ -98,6 +98,10 @@ final class PartitionFollowerCore implements Role.Active {
     return follower.nextRequestId();
   }
 
+  FollowerCore follower() {
+    return follower;
+  }
+
   boolean isAheadOfLeader() {
     return follower.isAheadOfLeader();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.archive.ArchiveSettings;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
@@ -46,6 +47,10 @@ final class PartitionLeaderCore implements Role.Active {
   private final PendingProduces pendingProduces;
   private final PartitionTransactions transactions;
   private final LeaderDiskLag ownDisk;
+
+  /** Null without an object store. */
+  private final Uploads uploads;
+
   private long nextLagCheck;
 
   /** When to report that this disk is slow; never while it keeps up, or after the report. */
@@ -71,7 +76,8 @@ final class PartitionLeaderCore implements Role.Active {
     this.parked = new ParkedFollowers(leader, isr, writer, settings);
     this.pendingProduces = new PendingProduces(leader, isr, settings, writer);
     this.transactions = new PartitionTransactions(pendingProduces, settings, isr.nextRequestId());
-    this.logStart = new LogStart(leader, isr, writer);
+    this.uploads = from.archive() == null ? null : new Uploads(from.archive(), leader, writer);
+    this.logStart = new LogStart(leader, isr, writer, uploads);
     this.ownDisk =
         new LeaderDiskLag(writer, settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS);
     this.leadership = new LeadershipCheck(leader, isr, settings, isr.nextRequestId());
@@ -85,8 +91,9 @@ final class PartitionLeaderCore implements Role.Active {
 
   /**
    * @param highWatermark the high watermark that this replica knew as a follower
+   * @param archive null without an object store
    */
-  record LeaderStart(long highWatermark, TokenBucket throttle, long now) {}
+  record LeaderStart(long highWatermark, TokenBucket throttle, ArchiveSettings archive, long now) {}
 
   void start(Step step) {
     leader.start(step);
@@ -172,7 +179,10 @@ final class PartitionLeaderCore implements Role.Active {
    * another request.
    */
   private void listOffsets(ReplicaInput.Asked ask, ListOffsetsRequest request, Step step) {
-    if (request.position() == Position.EARLIEST || !isCurrent(request) || !leader.knowsLatest()) {
+    if (request.position() == Position.EARLIEST
+        || request.position() == Position.EARLIEST_LOCAL
+        || !isCurrent(request)
+        || !leader.knowsLatest()) {
       leader.listOffsets(ask.token(), request, step);
     } else {
       leadership.confirm(ask, later -> leader.listOffsets(ask.token(), request, later), step);
@@ -216,9 +226,29 @@ final class PartitionLeaderCore implements Role.Active {
     advance(step);
   }
 
-  void checkRetention(long wallClockMs, Step step) {
+  void checkRetention(ReplicaInput.CheckRetention check, Step step) {
     if (leader.isStarted()) {
-      logStart.checkRetention(isr.view().topic(), wallClockMs, step);
+      logStart.checkRetention(isr.view().topic(), check, step);
+    }
+  }
+
+  /** Null without an object store. */
+  Uploads uploads() {
+    return uploads;
+  }
+
+  /** Uploads the records below this offset without the usual delay, and whatever else is due. */
+  void uploadUpTo(long offset, Step step) {
+    if (uploads != null) {
+      uploads.request(offset);
+      uploads.advance(isr.view().topic(), step);
+    }
+  }
+
+  void archiveUsed(ReplicaInput.ArchiveUsed result, Step step) {
+    if (uploads.ended(result, step)) {
+      logStart.uploaded(isr.view().topic(), step);
+      leader.answerDelayed(step);
     }
   }
 
@@ -330,6 +360,7 @@ final class PartitionLeaderCore implements Role.Active {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
     long lag =
         Math.min(parked.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, parked.nextDeadline());
+    lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
     return Math.min(
         Math.min(
             Math.min(Math.min(lag, silence), Math.min(ownDisk.nextDeadline(), reportDiskAt)),

@@ -1,5 +1,6 @@
 package io.tidemark.replica;
 
+import io.tidemark.archive.ArchiveSettings;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
@@ -8,6 +9,7 @@ import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
@@ -46,6 +48,10 @@ public class ReplicaCore {
   private final PartitionId partition;
   private final ReplicaSettings settings;
   private final Throttle throttle;
+
+  /** Null without an object store. */
+  private final ArchiveSettings archive;
+
   private LogWriter writer;
 
   /** Null until the log is recovered. */
@@ -62,10 +68,21 @@ public class ReplicaCore {
   private long truncatedRecords;
   private long refusedBatches;
 
+  /** A replica on a node without an object store. */
+  public ReplicaCore(int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
+    this(self, partition, settings, throttle, null);
+  }
+
   /**
    * @param throttle shared by all replicas of the node
    */
-  public ReplicaCore(int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
+  public ReplicaCore(
+      int self,
+      PartitionId partition,
+      ReplicaSettings settings,
+      Throttle throttle,
+      ArchiveSettings archive) {
+    this.archive = archive;
     this.self = self;
     this.throttle = throttle;
     this.partition = partition;
@@ -89,7 +106,15 @@ public class ReplicaCore {
       throttle.toFollowers().take(sent.bytes(), now);
     } else if (input instanceof ReplicaInput.CheckRetention check) {
       if (role instanceof PartitionLeaderCore leading) {
-        leading.checkRetention(check.wallClockMs(), step);
+        leading.checkRetention(check, step);
+      }
+    } else if (input instanceof ReplicaInput.ArchiveUsed used) {
+      if (role instanceof PartitionLeaderCore leading) {
+        leading.archiveUsed(used, step);
+      }
+    } else if (input instanceof ReplicaInput.TrailerRead read) {
+      if (role instanceof PartitionFollowerCore following) {
+        following.follower().trailerRead(read.requestId(), read.event(), read.failure(), step);
       }
     } else if (input instanceof ReplicaInput.CheckCompaction check) {
       if (mayCompact()) {
@@ -130,8 +155,29 @@ public class ReplicaCore {
       following.answerReaders(step);
     }
     if (mayCompact()) {
+      if (archive != null) {
+        compaction.limitBy(uploadLimit());
+      }
       compaction.advance(view, highWatermark, compactionLimit, step);
     }
+    if (archive != null && role instanceof PartitionLeaderCore leading) {
+      leading.uploadUpTo(compaction.awaitedUpload(), step);
+    }
+  }
+
+  private UploadLimit uploadLimit() {
+    if (role instanceof PartitionLeaderCore leading) {
+      return new UploadLimit(
+          leading.leader().archived(),
+          archive.uploadIntervalMs(),
+          leading.uploads().isUploadingBase());
+    }
+    return new UploadLimit(
+        role instanceof PartitionFollowerCore following
+            ? following.follower().archived()
+            : FetchResponse.Archived.UNKNOWN,
+        0,
+        false);
   }
 
   private boolean mayCompact() {
@@ -154,7 +200,7 @@ public class ReplicaCore {
     if (event instanceof LogTruncated) {
       truncatedRecords += before.endOffset() - log.endOffset();
     }
-    highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
+    highWatermark = Math.max(log.localStartOffset(), Math.min(highWatermark, log.endOffset()));
     compaction.persisted(event, before, step);
     if (role instanceof Active active) {
       active.persisted(event, step);
@@ -242,7 +288,7 @@ public class ReplicaCore {
               inSyncReplicas(view, nextRequestId),
               settings,
               writer,
-              new LeaderStart(highWatermark, throttle.toFollowers(), step.now()));
+              new LeaderStart(highWatermark, throttle.toFollowers(), archive, step.now()));
       role = leading;
       leading.start(step);
       report("leading from offset " + log.endOffset(), step);
@@ -406,6 +452,19 @@ public class ReplicaCore {
 
   public CompactionStatus compactionStatus() {
     return compaction == null ? CompactionStatus.NONE : compaction.status();
+  }
+
+  /** Why this replica cannot use the object store; null if it can, or need not. */
+  public String archiveFailure() {
+    if (role instanceof PartitionFollowerCore following) {
+      return following.follower().trailerFailure();
+    }
+    if (role instanceof PartitionLeaderCore leading && archive != null) {
+      return leading.uploads().failure();
+    }
+    return leading() == null || view.topic().tiering() == null
+        ? null
+        : "the topic is tiered, but tidemark.backup.url is not set on this node";
   }
 
   /** The epoch by which an unclean election ranks this log. A half copy counts as an empty log. */

@@ -1,7 +1,10 @@
 package io.tidemark.replica;
 
+import io.tidemark.archive.ArchiveProgress;
+import io.tidemark.archive.ArchiveTask;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ReplicaRequest;
@@ -45,7 +48,29 @@ public sealed interface ReplicaInput {
    *
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    */
-  record CheckRetention(long wallClockMs) implements ReplicaInput {}
+  record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements ReplicaInput {
+    public CheckRetention(long wallClockMs) {
+      this(wallClockMs, false);
+    }
+  }
+
+  /**
+   * The result of {@code ReplicaEffect.UseArchive}.
+   *
+   * @param progress null if the task failed
+   * @param failure why it failed; otherwise null
+   */
+  record ArchiveUsed(ArchiveTask task, ArchiveProgress progress, String failure)
+      implements ReplicaInput {}
+
+  /**
+   * The result of {@code ReplicaEffect.ReadTrailer}.
+   *
+   * @param event null if the read failed
+   * @param failure why it failed; otherwise null
+   */
+  record TrailerRead(long requestId, LogEvent.RemotePartInstalled event, String failure)
+      implements ReplicaInput {}
 
   /**
    * The answer to {@code ReplicaEffect.CheckCompaction}.

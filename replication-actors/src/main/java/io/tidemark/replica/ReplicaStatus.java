@@ -17,8 +17,9 @@ public record ReplicaStatus(
     String failure,
     boolean damaged,
     CompactionStatus compaction,
-    boolean aheadOfLeader) {
-  /** A replica that is not compacted. */
+    boolean aheadOfLeader,
+    ArchiveStatus archive) {
+  /** A replica that is neither compacted nor tiered. */
   public ReplicaStatus(
       PartitionId partition,
       long startOffset,
@@ -34,6 +35,7 @@ public record ReplicaStatus(
         failure,
         damaged,
         CompactionStatus.NONE,
-        false);
+        false,
+        ArchiveStatus.NONE);
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.metadata.Tiering;
 import io.tidemark.metadata.TimestampRules;
 
 /**
@@ -13,6 +14,7 @@ import io.tidemark.metadata.TimestampRules;
  * @param retentionMs minimum time for which a record is kept; {@link #UNLIMITED} keeps it forever
  * @param internal whether only the brokers' coordinators can write to the topic
  * @param compaction null if the topic is not compacted
+ * @param tiering null if the topic is not tiered
  */
 public record TopicRules(
     int minInsyncReplicas,
@@ -21,10 +23,11 @@ public record TopicRules(
     long retentionMs,
     TimestampRules timestamps,
     boolean internal,
-    CompactionSettings compaction) {
+    CompactionSettings compaction,
+    Tiering tiering) {
   public static final long UNLIMITED = -1;
 
-  /** For a topic that keeps the producers' timestamps and is not compacted. */
+  /** For a topic that keeps the producers' timestamps and is neither compacted nor tiered. */
   public TopicRules(
       int minInsyncReplicas,
       int maxBatchBytes,
@@ -39,11 +42,12 @@ public record TopicRules(
         retentionMs,
         TimestampRules.upTo(timestampAfterMaxMs),
         internal,
+        null,
         null);
   }
 
   boolean hasRetention() {
-    return retentionBytes != UNLIMITED || retentionMs != UNLIMITED;
+    return retentionBytes != UNLIMITED || retentionMs != UNLIMITED || tiering != null;
   }
 
   /** Rules without retention limits. */

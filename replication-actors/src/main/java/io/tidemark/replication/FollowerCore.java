@@ -47,6 +47,10 @@ public final class FollowerCore {
     FETCHING,
     /** The fetch offset was out of range, and the follower asks the leader about its log. */
     FETCHING_EPOCH_OFFSETS,
+    /**
+     * The follower is behind its leader's local start, and reads the state there from the store.
+     */
+    READING_TRAILER,
     /** The log is being written. */
     WRITING,
     /** Pausing after a failure, or waiting for permission to catch up. */
@@ -105,6 +109,9 @@ public final class FollowerCore {
   private int uncleanEpoch = Integer.MAX_VALUE;
 
   private boolean aheadOfLeader;
+
+  private FetchResponse.Archived archived = FetchResponse.Archived.UNKNOWN;
+  private String trailerFailure;
 
   /**
    * @param firstRequestId higher than all earlier request IDs of this replica
@@ -185,6 +192,16 @@ public final class FollowerCore {
     return highWatermark;
   }
 
+  /** What the leader has last said about the object store. */
+  public FetchResponse.Archived archived() {
+    return archived;
+  }
+
+  /** Why this follower cannot take over its leader's remote part; null if it can, or need not. */
+  public String trailerFailure() {
+    return trailerFailure;
+  }
+
   /** All lower IDs are already used. */
   public long nextRequestId() {
     return requestId + 1;
@@ -228,6 +245,10 @@ public final class FollowerCore {
           refuse("a cleaned high watermark above the high watermark", step);
           return;
         }
+        if (response.archived().localStartOffset() > response.highWatermark()) {
+          refuse("a local start offset above the high watermark", step);
+          return;
+        }
         FetchResponse.Diverging diverging = response.diverging();
         if (diverging != null) {
           truncate(diverging.epoch(), diverging.endOffset(), response.logStartOffset(), step);
@@ -256,11 +277,21 @@ public final class FollowerCore {
   private void take(FetchResponse response, Step step) {
     leaderHighWatermark = response.highWatermark();
     leaderStart = response.logStartOffset();
+    archived = response.archived();
+    if (archived.localStartOffset() > writer.log().endOffset()) {
+      readTrailer(step);
+      return;
+    }
+    trailerFailure = null;
     failingSince = Long.MAX_VALUE;
     if (catchUp != null) {
       catchUp.received(response.records().remaining(), step.now());
     }
     if (beginCopy(response.cleaned(), step) || advanceStart(step)) {
+      return;
+    }
+    if (archived.localStartOffset() > writer.log().localStartOffset()) {
+      write(new LogEvent.LocalStartAdvanced(archived.localStartOffset()), step);
       return;
     }
     FollowerLogRules.Checked checked =
@@ -296,6 +327,37 @@ public final class FollowerCore {
         fetch(step);
       }
     }
+  }
+
+  /** Other replicas may catch up meanwhile. The read always ends, so it needs no deadline. */
+  private void readTrailer(Step step) {
+    end();
+    phase = Phase.READING_TRAILER;
+    fetchingAhead = false;
+    deadline = Long.MAX_VALUE;
+    step.add(
+        new ReplicaEffect.ReadTrailer(
+            ++requestId, leaderStart, archived.localStartOffset(), archived.lastRemoteEpoch()));
+  }
+
+  /**
+   * Replaces the log by the leader's remote part, so that only the local part is copied (KIP-405).
+   *
+   * @param event null if the read has failed
+   */
+  public void trailerRead(long answeredId, LogEvent event, String failure, Step step) {
+    if (answeredId != requestId || phase != Phase.READING_TRAILER) {
+      return;
+    }
+    if (event != null) {
+      write(event, step);
+    } else {
+      if (trailerFailure == null) {
+        step.add(new Report(true, "cannot catch up, and retries: " + failure));
+      }
+      backOff(step.now());
+    }
+    trailerFailure = failure;
   }
 
   /** A repair can raise both offsets without a new pass. */
@@ -370,15 +432,16 @@ public final class FollowerCore {
   }
 
   /**
-   * Only an unclean election removes committed markers. The follower then copies the whole log
-   * again, to learn which transactions are open.
+   * Only an unclean election removes committed markers, or records in the object store. The
+   * follower then copies the whole log again, to learn which transactions are open.
    */
   private void cut(long end, long startOfLeader, Step step) {
     if (refusesToLose(end, step)) {
       return;
     }
     reportCut(writer.log(), end, step);
-    if (end < writer.log().transactions().undoableFrom()) {
+    if (end
+        < Math.max(writer.log().transactions().undoableFrom(), writer.log().localStartOffset())) {
       leaderHighWatermark = startOfLeader;
       write(new LogRestarted(startOfLeader), step);
     } else {
@@ -520,7 +583,7 @@ public final class FollowerCore {
   }
 
   private long clamp(long hw) {
-    return Math.max(writer.log().startOffset(), Math.min(hw, writer.log().endOffset()));
+    return Math.max(writer.log().localStartOffset(), Math.min(hw, writer.log().endOffset()));
   }
 
   /** Abandons a request without an answer, and ends pauses. */

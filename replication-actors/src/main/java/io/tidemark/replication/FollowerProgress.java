@@ -1,6 +1,7 @@
 package io.tidemark.replication;
 
 import io.tidemark.common.QuorumDescription;
+import io.tidemark.protocol.FetchResponse;
 import java.util.UUID;
 
 /**
@@ -26,6 +27,9 @@ public final class FollowerProgress {
   private boolean everUpdated;
   private long lastContactNanos;
   private int wakeUps;
+
+  /** What the last answer told this follower about the object store. */
+  FetchResponse.Archived archived = FetchResponse.Archived.NONE;
 
   /** At the start of an epoch, members of the ISR count as caught up, and others do not. */
   public static FollowerProgress at(long nowNanos, boolean inSync) {

@@ -40,6 +40,7 @@ public final class LeaderCore {
   private final DelayedFetches delayed = new DelayedFetches();
   private long highWatermark;
   private boolean started;
+  private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
 
   /**
    * @param highWatermark the last known one; this epoch decides about later records
@@ -92,6 +93,16 @@ public final class LeaderCore {
 
   public void epochStarted() {
     started = true;
+  }
+
+  /** See {@link FetchResponse.Archived}. Followers learn it with their next answers. */
+  public void archived(long offset, long stableOffset) {
+    archived = new FetchResponse.Archived(offset, stableOffset, 0, -1);
+  }
+
+  public FetchResponse.Archived archived() {
+    archived = archived.in(writer.log());
+    return archived;
   }
 
   public Map<Integer, FollowerProgress> followers() {
@@ -225,7 +236,7 @@ public final class LeaderCore {
   private void endOlder(int follower, Step step) {
     DelayedFetch older = delayed.takeOlder(follower);
     if (older != null) {
-      step.answer(older.token(), head());
+      step.answer(older.token(), head().with(archived()));
     }
   }
 
@@ -269,6 +280,11 @@ public final class LeaderCore {
   private boolean isReady(DelayedFetch fetch, long now) {
     FetchRequest request = fetch.request();
     LogState log = writer.withInFlight();
+    if (request.isFromReplica()
+        && !archived().equals(FetchResponse.Archived.NONE)
+        && !followers.get(request.replicaId()).archived.equals(archived)) {
+      return true;
+    }
     if (mayRead(request, now)) {
       long waitedFor = log.bytes() - fetch.bytesAtStart();
       return waitedFor == 0 || waitedFor >= request.minBytes();
@@ -340,8 +356,16 @@ public final class LeaderCore {
       fail(fetch.token(), ErrorCode.OFFSET_OUT_OF_RANGE, step);
       return;
     }
+    FetchResponse head = head();
     if (request.isFromReplica()) {
       followers.get(request.replicaId()).answered(step.now());
+      followers.get(request.replicaId()).archived = archived();
+      head = head.with(archived());
+      if (writer.log().hasRemotePart() && request.fetchOffset() < writer.log().localStartOffset()) {
+        // The follower takes the remote part as it is.
+        step.answer(fetch.token(), head);
+        return;
+      }
     }
     if (lacksHighWatermark(request) && !request.hasReaders()) {
       // Records carry the high watermark too, so steady writes need no answers without records.
@@ -350,14 +374,14 @@ public final class LeaderCore {
     }
     if (mayRead(request, step.now()) && request.fetchOffset() >= writer.log().endOffset()) {
       ByteBuffer records = writer.inFlight(request.fetchOffset(), request.maxBytes());
-      step.answer(fetch.token(), head().withRecords(records));
+      step.answer(fetch.token(), head.withRecords(records));
       return;
     }
     if (mayRead(request, step.now())) {
       step.add(
           new ReplicaEffect.ReadAndAnswer(
               fetch.token(),
-              head(),
+              head,
               request.fetchOffset(),
               Math.min(limitFor(request), writer.log().endOffset()),
               request.maxBytes(),
@@ -371,7 +395,7 @@ public final class LeaderCore {
     if (request.isFromReplica()) {
       followers.get(request.replicaId()).highWatermarkSent(step.now());
     }
-    step.answer(fetch.token(), head());
+    step.answer(fetch.token(), head);
   }
 
   /**
@@ -425,8 +449,12 @@ public final class LeaderCore {
               writer.log()));
       return;
     }
-    boolean earliest = request.position() == Position.EARLIEST;
-    long offset = earliest ? writer.log().startOffset() : readableUpTo(request.isolation());
+    long offset =
+        switch (request.position()) {
+          case EARLIEST -> writer.log().startOffset();
+          case EARLIEST_LOCAL -> writer.log().localStartOffset();
+          case LATEST, AT_TIME -> readableUpTo(request.isolation());
+        };
     step.answer(
         token,
         error == ErrorCode.NONE

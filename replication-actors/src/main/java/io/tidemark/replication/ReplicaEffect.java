@@ -1,6 +1,9 @@
 package io.tidemark.replication;
 
+import io.tidemark.archive.ArchiveTask;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.AbortedIndex;
+import io.tidemark.log.BatchReader;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.Cleaner;
@@ -61,11 +64,20 @@ public sealed interface ReplicaEffect {
       return readsCommitted ? near : limit;
     }
 
+    /** Returns whether the first records are only in the object store. */
+    public boolean isRemote() {
+      return log.startOffset() <= from && from < log.localStartOffset();
+    }
+
     /** A read continues until it has a record, but a larger answer may not fit into a message. */
     public FetchResponse answerWith(ByteBuffer read) {
+      return answerWith(read, log.transactions().aborted());
+    }
+
+    public FetchResponse answerWith(ByteBuffer read, AbortedIndex aborted) {
       ByteBuffer records = untilRecord ? read : RecordBatches.atMost(read, maxBytes);
       return readsCommitted
-          ? AbortedRecords.name(head, records, log.transactions().aborted())
+          ? AbortedRecords.name(head, records, aborted)
           : head.withRecords(records);
     }
 
@@ -81,13 +93,15 @@ public sealed interface ReplicaEffect {
     }
 
     /**
-     * Corrects the result of a slow read. If a cleaning pass has replaced the events meanwhile, the
-     * offset still exists, and the reader must only fetch again.
+     * Corrects the result of a slow read. If a cleaning pass or tiering has deleted the events
+     * meanwhile, the offset still exists, and the reader must only fetch again.
      *
      * @param now the log after the read
      */
     public FetchResponse checked(FetchResponse response, LogState now) {
-      boolean replaced = now.cleaning().pass() != log.cleaning().pass();
+      boolean replaced =
+          now.cleaning().pass() != log.cleaning().pass()
+              || now.startOffset() <= from && from < now.localStartOffset();
       return replaced && response.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? head : response;
     }
 
@@ -105,13 +119,28 @@ public sealed interface ReplicaEffect {
       long token, ListOffsetsResponse notFound, long timestamp, long limit, LogState log)
       implements ReplicaEffect {
     /**
-     * Corrects the result of a slow search. It may have missed events that a cleaning pass has
-     * replaced.
+     * @param found null for none
+     */
+    public ListOffsetsResponse answerWith(BatchReader.Found found) {
+      return found == null
+          ? notFound
+          : new ListOffsetsResponse(
+              ErrorCode.NONE,
+              found.offset(),
+              found.timestamp(),
+              log.epochs().epochAt(found.offset()),
+              notFound.currentLeader());
+    }
+
+    /**
+     * Corrects the result of a slow search. It may have missed events that a cleaning pass or
+     * tiering has deleted.
      *
      * @param now the log after the search
      */
     public ListOffsetsResponse checked(ListOffsetsResponse response, LogState now) {
-      return now.cleaning().pass() == log.cleaning().pass()
+      boolean tiered = now.hasRemotePart() && now.localStartOffset() > log.localStartOffset();
+      return now.cleaning().pass() == log.cleaning().pass() && !tiered
           ? response
           : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
     }
@@ -151,6 +180,18 @@ public sealed interface ReplicaEffect {
    * result.
    */
   record Clean(Cleaner cleaner) implements ReplicaEffect {}
+
+  /** Runs the task on a thread that may block. {@code ReplicaInput.ArchiveUsed} has the result. */
+  record UseArchive(ArchiveTask task) implements ReplicaEffect {}
+
+  /**
+   * Reads the state at the leader's local start from the object store. {@code
+   * ReplicaInput.TrailerRead} has the result.
+   *
+   * @param epoch that of the record before the local start
+   */
+  record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch)
+      implements ReplicaEffect {}
 
   /** A message for the log. */
   record Report(boolean warning, String message) implements ReplicaEffect {}

@@ -108,7 +108,8 @@ class ActorTrapsTest {
             new LocalReplicas(),
             broker.getRef(),
             PartitionId::toString,
-            new RequestGate(Authorizer.ALL, partition -> ""));
+            new RequestGate(Authorizer.ALL, partition -> ""),
+            null);
     replica = kit.spawn(PartitionReplica.create(node, PARTITION));
   }
 

@@ -51,7 +51,8 @@ final class CompactedPartition {
 
   static TopicRules rules(CompactionSettings settings, int maxBatchBytes, boolean internal) {
     long all = TopicRules.UNLIMITED;
-    return new TopicRules(1, maxBatchBytes, all, all, TimestampRules.upTo(all), internal, settings);
+    return new TopicRules(
+        1, maxBatchBytes, all, all, TimestampRules.upTo(all), internal, settings, null);
   }
 
   /** One replica, which leads. */

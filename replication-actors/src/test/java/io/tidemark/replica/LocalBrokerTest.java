@@ -95,7 +95,8 @@ class LocalBrokerTest {
                     replicas,
                     node.getRef(),
                     PartitionId::toString,
-                    gate),
+                    gate,
+                    null),
                 PARTITION));
     lead(1);
     node.awaitAssert(

@@ -89,7 +89,13 @@ final class Clients {
       createInternal(TopicName.GROUPS);
       createInternal(TopicName.TRANSACTIONS);
     }
-    if (sim.profile.compacts() && !sim.profile.isScripted()) {
+    if (sim.profile.archives()) {
+      sim.archive.backUp();
+    }
+    // Requested passes do not wait long for uploads, so most runs with a store have none.
+    if (sim.profile.compacts()
+        && !sim.profile.isScripted()
+        && !(sim.profile.archives() && random.happens(0.6))) {
       sim.compaction.requestPasses();
     }
     if (sim.profile.hasCopiers()) {

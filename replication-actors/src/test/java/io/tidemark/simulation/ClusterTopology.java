@@ -193,7 +193,17 @@ record ClusterTopology(
         minInsync,
         unclean,
         retention,
-        profile.compacts() ? compaction(random) : Map.of());
+        profile.archives() && random.happens(0.55)
+            ? tiering(random)
+            : profile.compacts() ? compaction(random) : Map.of());
+  }
+
+  private static Map<String, String> tiering(SeededRandom random) {
+    return Map.of(
+        TopicConfig.REMOTE_STORAGE, "" + random.happens(0.9),
+        TopicConfig.LOCAL_RETENTION_BYTES, random.oneOf(List.of("0", "0", "500", "-2")),
+        TopicConfig.LOCAL_RETENTION_TIME, random.oneOf(List.of("100", "-1")),
+        TopicConfig.RETENTION_BYTES, random.oneOf(List.of("unlimited", "unlimited", "3000")));
   }
 
   /** Without a maximum lag, most passes are those that a client requests. */

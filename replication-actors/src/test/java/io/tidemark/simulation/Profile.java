@@ -16,6 +16,10 @@ enum Profile {
   COMPACTION(2_500, 14, 0.01, 0.02, 0.01, 5, true, true),
   /** Transactions that write to a compacted topic. */
   COMPACTED_TRANSACTIONS(3_500, 10, 0.005, 0.02, 0.005, 5, true, true),
+  /** The hostile world, with a store that delays and fails; topics are tiered or compacted. */
+  ARCHIVE(3_000, 14, 0.01, 0.02, 0.01, 5, true, true),
+  /** Transactions that write to such a topic. */
+  ARCHIVED_TRANSACTIONS(3_500, 10, 0.005, 0.02, 0.005, 5, true, true),
   /** The hostile world, with replicated state machines and their callers. */
   MACHINES(7_000, 12, 0.005, 0.02, 0.005, 5, true, true),
   /** The same with the replicated journal and its entities in place of the machines. */
@@ -79,7 +83,7 @@ enum Profile {
   }
 
   boolean hasCopiers() {
-    return this == TRANSACTIONS || this == COMPACTED_TRANSACTIONS;
+    return this == TRANSACTIONS || this == COMPACTED_TRANSACTIONS || this == ARCHIVED_TRANSACTIONS;
   }
 
   boolean isScripted() {
@@ -94,7 +98,11 @@ enum Profile {
     return this == JOURNAL || this == SCRIPTED_JOURNAL;
   }
 
+  boolean archives() {
+    return this == ARCHIVE || this == ARCHIVED_TRANSACTIONS;
+  }
+
   boolean compacts() {
-    return hasMachines() || this == COMPACTION || this == COMPACTED_TRANSACTIONS;
+    return hasMachines() || archives() || this == COMPACTION || this == COMPACTED_TRANSACTIONS;
   }
 }

@@ -40,6 +40,7 @@ final class ReplicaShell {
   private final Map<Long, Runnable> refusals = new TreeMap<>();
   private boolean stopped;
   private final CleanerShell cleaner = new CleanerShell(this);
+  private final ArchiveShell archive;
 
   /** What the invariants saw of it last. */
   final Seen seen = new Seen();
@@ -63,7 +64,16 @@ final class ReplicaShell {
     this.sim = node.sim;
     this.partition = partition;
     this.log = node.logOrNew(partition);
-    this.core = sim.rules.replica(node.id, partition, sim.shape.replication(), broker.throttle());
+    this.archive = new ArchiveShell(this);
+    this.core =
+        sim.profile.archives()
+            ? new ReplicaCore(
+                node.id,
+                partition,
+                sim.shape.replication(),
+                broker.throttle(),
+                sim.archive.settings())
+            : sim.rules.replica(node.id, partition, sim.shape.replication(), broker.throttle());
     this.alarm = new Alarm(node, partition, () -> give(new ReplicaInput.TimePassed()));
   }
 
@@ -92,10 +102,14 @@ final class ReplicaShell {
         "retention",
         () -> {
           if (core.checksRetention()) {
-            give(new ReplicaInput.CheckRetention(sim.now / MS));
+            retain();
           }
           checkRetention();
         });
+  }
+
+  private void retain() {
+    give(new ReplicaInput.CheckRetention(sim.now / MS, node.fullUntil > sim.now));
   }
 
   ReplicaCore core() {
@@ -124,6 +138,9 @@ final class ReplicaShell {
   /** The core takes the input, and what it wants is done. */
   void step(ReplicaInput input) {
     long now = node.clock();
+    if (sim.profile.archives()) {
+      sim.archive.receives(this, input);
+    }
     List<ReplicaEffect> effects = core.on(input, now);
     sim.compaction.stepped(this);
     sim.invariants.replicaStepped(this);
@@ -164,6 +181,12 @@ final class ReplicaShell {
       persist(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
       ask(send);
+    } else if (effect instanceof ReplicaEffect.UseArchive use) {
+      archive.run(use.task());
+    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
+      archive.run(read);
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
+      answer(read.token(), archive.read(read));
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       // After the faults all reads succeed: the other checks must not wait for a record that is
       // lost.
@@ -183,7 +206,8 @@ final class ReplicaShell {
     } else if (effect instanceof ReplicaEffect.Answer answer) {
       answer(answer.token(), answer.response());
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
-      answer(find.token(), found(find));
+      answer(
+          find.token(), find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find));
     } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
       answer(walk.token(), walked(walk));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
@@ -196,8 +220,7 @@ final class ReplicaShell {
     } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
       broker.give(new BrokerInput.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
-      node.after(
-          1, Kind.LOCAL, "retention", () -> give(new ReplicaInput.CheckRetention(sim.now / MS)));
+      node.after(1, Kind.LOCAL, "retention", this::retain);
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       cleaner.check();
     } else if (effect instanceof ReplicaEffect.Clean clean) {
@@ -249,6 +272,9 @@ final class ReplicaShell {
   }
 
   private void persist(LogEvent event) {
+    if (sim.profile.archives()) {
+      sim.archive.persists(this, event);
+    }
     if (event instanceof LogEvent.LogStartAdvanced deletion && core.isLeader()) {
       sim.invariants.partition(partition).deletes(this, deletion.startOffset());
     }

@@ -1,5 +1,10 @@
 package io.tidemark.simulation;
 
+import io.tidemark.archive.ArchiveProgress;
+import io.tidemark.archive.ArchiveTask;
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.LogRange;
+import io.tidemark.archive.PartitionFolder;
 import io.tidemark.broker.BrokerCore;
 import io.tidemark.client.journal.Streams;
 import io.tidemark.common.ErrorCode;
@@ -92,6 +97,23 @@ class Rules {
 
   CleanerProgress clean(Cleaner cleaner, BatchSource source, long wallClockMs) {
     return cleaner.step(source, wallClockMs);
+  }
+
+  ArchiveProgress archive(ArchiveTask task, BatchSource source, PartitionFolder folder, long now) {
+    return task.run(source, folder, now);
+  }
+
+  /** When a replica learns of an upload that takes this long. */
+  long uploadIsAnswered(long afterNanos) {
+    return afterNanos;
+  }
+
+  /**
+   * @param now the leader's log
+   */
+  void deleteUnneeded(
+      ArchivedLog listing, PartitionFolder folder, LogRange oldest, LogRange newest, LogState now) {
+    listing.deleteUnneeded(folder, oldest, newest);
   }
 
   void recoverLog(QuorumShell member) {

@@ -106,7 +106,10 @@ final class SimulatedLog {
   List<SimulatedBatch> unreadable() {
     return damaged.isEmpty()
         ? List.of()
-        : batches.stream().filter(it -> damaged.stream().anyMatch(it::isSame)).toList();
+        : batches.stream()
+            .filter(it -> !state().hasRemotePart() || it.end() > state().localStartOffset())
+            .filter(it -> damaged.stream().anyMatch(it::isSame))
+            .toList();
   }
 
   void begin(LogEvent event) {
@@ -209,7 +212,9 @@ final class SimulatedLog {
     for (LogEvent event : events.subList(keep, written)) {
       if (event instanceof LogEvent.LogTruncated truncated) {
         same = originals == null ? Math.min(same, truncated.endOffset()) : 0;
-      } else if (event instanceof LogRestarted || event instanceof LogEvent.SnapshotInstalled) {
+      } else if (event instanceof LogRestarted
+          || event instanceof LogEvent.SnapshotInstalled
+          || event instanceof LogEvent.RemotePartInstalled) {
         same = 0;
       }
     }
@@ -229,10 +234,15 @@ final class SimulatedLog {
         event instanceof LogRestarted && after.isEmpty()
             || event instanceof LogEvent.SnapshotInstalled
             || after.cleaning().highWatermark() < states.get(number).cleaning().highWatermark();
-    if (emptied) {
+    if (emptied || event instanceof LogEvent.RemotePartInstalled) {
       batches.clear();
       inspected = 0;
       verified = 0;
+      if (after.hasRemotePart()) {
+        originals
+            .of(after)
+            .forEach(it -> batches.add(SimulatedBatch.of(it, chain(after.startOffset()))));
+      }
     } else if (event instanceof BatchesAppended appended && originals != null) {
       for (RecordBatch batch : appended.content().list()) {
         long from = batches.isEmpty() ? endBefore : Math.max(endBefore, last().end());

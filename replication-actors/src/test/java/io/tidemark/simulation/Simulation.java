@@ -47,6 +47,7 @@ final class Simulation {
   final TransactionWatch transactions = new TransactionWatch(this);
   final LinkFaults links = new LinkFaults(this);
   final CompactionWatch compaction = new CompactionWatch(this);
+  final ArchiveWatch archive = new ArchiveWatch(this);
   final MachineWatch machines = new MachineWatch(this);
   final JournalWatch journal = new JournalWatch(this);
 
@@ -182,6 +183,9 @@ final class Simulation {
       machines.atRest();
     }
     compaction.comesToRest();
+    if (profile.archives()) {
+      archive.comesToRest();
+    }
   }
 
   /** When a leader last sent records through its throttle. */

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import io.tidemark.log.LogState;
 import io.tidemark.record.RecordBatch;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +19,20 @@ final class WrittenBatches {
     if (known.isEmpty() || known.lastEntry().getValue().nextOffset() <= batch.baseOffset()) {
       known.put(batch.baseOffset(), batch);
     }
+  }
+
+  /** The written batches that a log has, according to its epochs. */
+  List<RecordBatch> of(LogState log) {
+    return log.epochs().entries().stream()
+        .flatMap(
+            epoch ->
+                epochs
+                    .get(epoch.epoch())
+                    .headMap(log.endOffsetFor(epoch.epoch()).endOffset())
+                    .values()
+                    .stream()
+                    .filter(it -> it.nextOffset() > epoch.startOffset()))
+        .toList();
   }
 
   /** The written batches that a batch stands for, from an offset on. */

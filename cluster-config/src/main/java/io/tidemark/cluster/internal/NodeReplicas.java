@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import io.tidemark.archive.ObjectStores;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
@@ -12,6 +13,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.LogAccess;
+import io.tidemark.replica.actor.NodeArchive;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
@@ -40,6 +42,9 @@ final class NodeReplicas {
   private final LocalReplicas running = new LocalReplicas();
   private final PeerRequests peers;
 
+  /** Null without an object store. */
+  private final NodeArchive archive;
+
   /** Null before the start and after the hand-over. */
   private volatile ReplicaShards shards;
 
@@ -55,6 +60,16 @@ final class NodeReplicas {
     this.view = view;
     this.gate = gate;
     this.peers = new PeerRequests(DataChannels.get(system), running, view::image, gate);
+    this.archive =
+        settings.archive() == null
+            ? null
+            : new NodeArchive(
+                ObjectStores.open(settings.archive().url(), system.settings().config()),
+                settings.archive(),
+                () -> view.image().clusterId());
+    if (archive != null) {
+      system.classicSystem().registerOnTermination((Runnable) archive::close);
+    }
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
     this.throttle =
         SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors());
@@ -62,6 +77,11 @@ final class NodeReplicas {
 
   PeerRequests peers() {
     return peers;
+  }
+
+  /** Null without an object store. */
+  NodeArchive archive() {
+    return archive;
   }
 
   LocalReplicas running() {
@@ -127,7 +147,8 @@ final class NodeReplicas {
             running,
             broker,
             partition -> view.image().nameOf(partition),
-            gate);
+            gate,
+            archive);
     shards =
         ReplicaShards.start(
             system, view::image, partition -> PartitionReplica.create(replicas, partition));

@@ -89,7 +89,7 @@ public final class ListOffsetsRequests {
     }
   }
 
-  /** Null for the positions of tiered storage. */
+  /** Null for the positions that tell how far uploads have come. */
   private static Position positionOf(long timestamp) {
     if (timestamp >= 0 || timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
       return Position.AT_TIME;
@@ -97,9 +97,9 @@ public final class ListOffsetsRequests {
     if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
       return Position.LATEST;
     }
-    return timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
-            || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP
-        ? Position.EARLIEST
-        : null;
+    if (timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
+      return Position.EARLIEST_LOCAL;
+    }
+    return timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP ? Position.EARLIEST : null;
   }
 }

@@ -79,6 +79,7 @@ final class NodeDiagnosis {
     }
     checkDiskLimits();
     checkCompaction();
+    checkObjectStore();
     found.addAll(MachineDiagnosis.of(view, id, report));
     checkClock();
   }
@@ -205,6 +206,17 @@ final class NodeDiagnosis {
               id,
               NumberText.duration(longest.overdueMs()),
               longest.overdueReason()));
+    }
+  }
+
+  private void checkObjectStore() {
+    List<ReplicaStatus> failed =
+        report.broker().replicas().stream().filter(it -> it.archive().failure() != null).toList();
+    if (!failed.isEmpty()) {
+      found.add(
+          Kind.OBJECT_STORE_FAILED.of(
+              "Node %d cannot use the object store for %s: %s.",
+              id, names(failed), failed.get(0).archive().failure()));
     }
   }
 

@@ -47,6 +47,9 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     COMPACTION_OVERDUE(
         Severity.WARNING,
         "Old values stay on the disk meanwhile. Remove the cause, or run a pass with TidemarkAdmin.compact."),
+    OBJECT_STORE_FAILED(
+        Severity.WARNING,
+        "Check the store, tidemark.backup.url and the credentials. The node retries, and keeps new records on its disk meanwhile."),
     DISK_LOW(Severity.INFO, "Delete records, or enlarge the disk."),
     FOLLOWER_BEHIND(
         Severity.WARNING,

@@ -19,6 +19,7 @@ import io.tidemark.protocol.GroupResponse.ListedGroup;
 import io.tidemark.protocol.GroupResponse.ListedMember;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ArchiveStatus;
 import io.tidemark.replica.CompactionStatus;
 import io.tidemark.replica.ReplicaStatus;
 import java.io.IOException;
@@ -151,10 +152,16 @@ class StatusTest {
   @Test
   void a_failed_or_overdue_pass_of_compaction_is_named_with_its_reason() {
     var failed = new CompactionStatus("no space", 0, null, 0, 0, 0, 0, 0);
-    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, failed, false));
+    reports(
+        3,
+        SOUND,
+        new ReplicaStatus(ORDERS, 0, 100, 100, null, false, failed, false, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
     var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0, 0, 0);
-    reports(3, SOUND, new ReplicaStatus(ORDERS, 0, 100, 100, null, false, overdue, false));
+    reports(
+        3,
+        SOUND,
+        new ReplicaStatus(ORDERS, 0, 100, 100, null, false, overdue, false, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
   }
 

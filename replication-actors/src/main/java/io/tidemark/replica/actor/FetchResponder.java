@@ -2,7 +2,6 @@ package io.tidemark.replica.actor;
 
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.log.BatchReader;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.ReadStreamResponse;
@@ -25,6 +24,9 @@ public final class FetchResponder {
    */
   public record ReadCompleted(ReplicaEffect.Answer answer, boolean throttled, Throwable failure)
       implements ReplicaMessage.Local {}
+
+  /** The object store does not have the record of this search. */
+  record SearchDisk(ReplicaEffect.FindAndAnswer find) implements ReplicaMessage.Local {}
 
   /** Number of bytes that were sent to a throttled follower. */
   record Sent(int bytes) implements ReplicaMessage.Local {}
@@ -87,7 +89,7 @@ public final class FetchResponder {
                 new ReplicaEffect.Answer(
                     find.token(),
                     failure == null
-                        ? find.checked(listed(find, found), log.state())
+                        ? find.checked(find.answerWith(found), log.state())
                         : lost(find, failure)),
                 false,
                 failure));
@@ -135,18 +137,6 @@ public final class FetchResponder {
           failure);
     }
     return ErrorCode.KAFKA_STORAGE_ERROR;
-  }
-
-  private static ListOffsetsResponse listed(
-      ReplicaEffect.FindAndAnswer find, BatchReader.Found found) {
-    return found == null
-        ? find.notFound()
-        : new ListOffsetsResponse(
-            ErrorCode.NONE,
-            found.offset(),
-            found.timestamp(),
-            find.log().epochs().epochAt(found.offset()),
-            find.notFound().currentLeader());
   }
 
   private ListOffsetsResponse lost(ReplicaEffect.FindAndAnswer find, Throwable failure) {

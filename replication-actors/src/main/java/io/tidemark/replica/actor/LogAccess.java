@@ -158,11 +158,14 @@ public final class LogAccess {
     return from < state.cleaning().highWatermark() ? null : cache.read(from, limit, maxBytes);
   }
 
+  /** Reads the log in this state, and blocks on the disk. */
+  BatchSource sourceOf(LogState log) {
+    return (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
+  }
+
   /** Runs one step of a pass, on another thread than the actor's. */
   CompletionStage<CleanerProgress> clean(Cleaner cleaner) {
-    LogState log = cleaner.plan().log();
-    BatchSource source =
-        (from, limit, maxBytes) -> unchecked(() -> reader.read(log, from, limit, maxBytes));
+    BatchSource source = sourceOf(cleaner.plan().log());
     return offThread(() -> cleaner.step(source, System.currentTimeMillis()));
   }
 

@@ -96,6 +96,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * @param broker this node's broker, which forwards requests to the controller
    * @param names readable names of partitions
    * @param gate checks each request from outside
+   * @param archive null without an object store
    */
   public record Node(
       int self,
@@ -106,7 +107,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       LocalReplicas running,
       ActorRef<BrokerMessage> broker,
       Function<PartitionId, String> names,
-      RequestGate gate) {}
+      RequestGate gate,
+      NodeArchive archive) {}
 
   private static final Duration WITHOUT_RECORDS = Duration.ofSeconds(1);
 
@@ -119,6 +121,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final DataChannels channels;
   private final PendingRequests pendingRequests;
   private final FetchResponder reads;
+  private final ArchiveAccess archive;
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
   private final DelayedWakeUps wakeUps;
@@ -136,7 +139,13 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.node = node;
     this.partition = partition;
     this.timers = timers;
-    this.core = new ReplicaCore(node.self(), partition, node.settings(), node.throttle());
+    this.core =
+        new ReplicaCore(
+            node.self(),
+            partition,
+            node.settings(),
+            node.throttle(),
+            node.archive() == null ? null : node.archive().settings());
     this.wakeUps = new DelayedWakeUps(core);
     this.channels = DataChannels.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
@@ -154,6 +163,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.reads =
         new FetchResponder(
             context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
+    this.archive = new ArchiveAccess(context, node.archive(), partition, log);
     this.offsets = node.running().enter(partition, context.getSelf());
   }
 
@@ -199,6 +209,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(LocalReplicas.Request.class, it -> ask(it.request(), it.internal(), it.answer()))
         .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
         .onMessage(FetchResponder.Sent.class, this::onSent)
+        .onMessage(ArchiveAccess.Ended.class, this::onArchiveUsed)
+        .onMessage(ArchiveAccess.ReadEnded.class, this::onRemoteRead)
+        .onMessage(FetchResponder.SearchDisk.class, this::onSearchDisk)
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(AwaitRecords.class, this::onAwaitRecords)
         .onMessage(CheckRetention.class, this::onCheckRetention)
@@ -269,7 +282,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onCheckRetention(CheckRetention tick) {
-    return run(new ReplicaInput.CheckRetention(System.currentTimeMillis()));
+    return run(new ReplicaInput.CheckRetention(System.currentTimeMillis(), log.diskFull() != null));
   }
 
   private Behavior<ReplicaMessage> onCheckCompaction(CheckCompaction tick) {
@@ -356,6 +369,26 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
+  private Behavior<ReplicaMessage> onArchiveUsed(ArchiveAccess.Ended ended) {
+    if (LogDamage.isIn(ended.failure())) {
+      node.broker().tell(new DamageFound(partition, LogAccess.reasonOf(ended.failure())));
+    }
+    return run(ended.input());
+  }
+
+  private Behavior<ReplicaMessage> onRemoteRead(ArchiveAccess.ReadEnded read) {
+    if (read.failure() != null && offsets.remoteReadFailed(read.failure())) {
+      report(new ReplicaEffect.Report(true, "cannot read old records: " + read.failure()));
+    }
+    pendingRequests.answer(read.token(), read.response());
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onSearchDisk(FetchResponder.SearchDisk search) {
+    reads.answer(search.find());
+    return this;
+  }
+
   private Behavior<ReplicaMessage> onSent(FetchResponder.Sent sent) {
     return run(new ReplicaInput.RecordsSent(sent.bytes()));
   }
@@ -399,6 +432,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
     node.running().leave(partition, getContext().getSelf());
     core.close();
+    archive.close();
     log.close();
     if (removed) {
       node.broker().tell(new ReplicaRemoved(partition));
@@ -420,6 +454,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private void perform(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       log.persist(persist.event());
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
+      archive.answer(read);
+    } else if (effect instanceof ReplicaEffect.FindAndAnswer find && find.log().hasRemotePart()) {
+      archive.answer(find);
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
       reads.answer(read);
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
@@ -455,6 +493,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       getContext().getSelf().tell(new CheckCompaction());
     } else if (effect instanceof ReplicaEffect.Clean clean) {
       getContext().pipeToSelf(log.clean(clean.cleaner()), CleanerStepped::new);
+    } else if (effect instanceof ReplicaEffect.UseArchive use) {
+      archive.run(use.task());
+    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
+      archive.run(read);
     } else if (effect instanceof ReplicaEffect.Report report) {
       report(report);
     } else if (effect instanceof ReplicaEffect.Answer answer) {

@@ -1,9 +1,11 @@
 package io.tidemark.replica.actor;
 
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ArchiveStatus;
 import io.tidemark.replica.CompactionStatus;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaStatus;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -18,6 +20,26 @@ final class ReplicaOffsets {
   private final AtomicReference<CompactionStatus> compaction =
       new AtomicReference<>(CompactionStatus.NONE);
 
+  private final AtomicLong localStart = new AtomicLong();
+  private final AtomicReference<String> archiveFailure = new AtomicReference<>();
+  private volatile String readFailure;
+  private volatile long readFailedAt;
+
+  /** Returns whether the failure is news. It stays in the status for a minute. */
+  boolean remoteReadFailed(String reason) {
+    boolean isNews = recentReadFailure() == null;
+    if (isNews) {
+      readFailedAt = System.nanoTime();
+      readFailure = reason;
+    }
+    return isNews;
+  }
+
+  private String recentReadFailure() {
+    String reason = readFailure;
+    return System.nanoTime() - readFailedAt < TimeUnit.MINUTES.toNanos(1) ? reason : null;
+  }
+
   void update(ReplicaCore core) {
     if (core.log() != null) {
       start.setRelease(core.log().startOffset());
@@ -25,12 +47,15 @@ final class ReplicaOffsets {
       highWatermark.setRelease(core.highWatermark());
       compaction.setRelease(core.compactionStatus());
       aheadOfLeader.setRelease(core.isAheadOfLeader());
+      localStart.setRelease(core.log().hasRemotePart() ? core.log().localStartOffset() : 0);
+      archiveFailure.setRelease(core.archiveFailure());
     }
   }
 
   ReplicaStatus status(PartitionId partition, String failure, boolean damaged) {
     // First, so that it is not beyond the end.
     long committed = highWatermark.get();
+    String upload = archiveFailure.get();
     return new ReplicaStatus(
         partition,
         start.get(),
@@ -39,6 +64,7 @@ final class ReplicaOffsets {
         failure,
         damaged,
         compaction.get(),
-        aheadOfLeader.get());
+        aheadOfLeader.get(),
+        new ArchiveStatus(localStart.get(), upload != null ? upload : recentReadFailure()));
   }
 }

@@ -1,0 +1,87 @@
+package io.tidemark.archive;
+
+import io.tidemark.log.LogState;
+import io.tidemark.log.ProducerStates;
+import io.tidemark.log.Transactions;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * How much of a leader's log is in the store.
+ *
+ * @param offset the archived offset: objects have all records from the local start up to it
+ * @param producers the state at that offset
+ * @param baseParts the uploaded parts of an unfinished base
+ * @param baseProducers the state at the end of those parts
+ * @param bytesAfterBase what a restore would read after the newest base
+ * @param wallClockMs the time of this knowledge, ms since the epoch
+ */
+public record ArchiveProgress(
+    Cover cover,
+    long offset,
+    ProducerStates producers,
+    List<ObjectName> baseParts,
+    ProducerStates baseProducers,
+    long bytesAfterBase,
+    long wallClockMs) {
+
+  /**
+   * Reads the trailer at the archived offset. If it is lost, the object does not count, so that its
+   * records are uploaded again.
+   *
+   * @param uploaded an object whose trailer is known; may be null
+   */
+  static ArchiveProgress of(
+      PartitionFolder folder,
+      LogState log,
+      Cover found,
+      ArchivedObject uploaded,
+      long wallClockMs) {
+    Cover cover = found;
+    while (true) {
+      long offset = cover.firstMissingFrom(Math.max(cover.start(), log.localStartOffset()));
+      ObjectName last = cover.objectAt(offset - 1);
+      try {
+        ProducerStates producers =
+            last == null
+                ? ProducerStates.EMPTY
+                : (uploaded != null && uploaded.name().equals(last)
+                        ? uploaded
+                        : ArchivedObject.open(folder, last))
+                    .trailer()
+                    .state()
+                    .producers();
+        long bytes =
+            cover.objects().stream()
+                .filter(it -> it.base() == null)
+                .mapToLong(ObjectName::bytes)
+                .sum();
+        return new ArchiveProgress(
+            cover, offset, producers, List.of(), ProducerStates.EMPTY, bytes, wallClockMs);
+      } catch (ObjectStoreException e) {
+        if (!e.isLost()) {
+          throw e;
+        }
+        List<ObjectName> others = new ArrayList<>(cover.objects());
+        others.remove(last);
+        cover =
+            new ArchivedLog(others).cover(new LogRange(cover.start(), cover.end(), log.epochs()));
+      }
+    }
+  }
+
+  ArchiveProgress withBase(List<ObjectName> parts, ProducerStates atTheirEnd) {
+    return new ArchiveProgress(
+        cover, offset, producers, parts, atTheirEnd, bytesAfterBase, wallClockMs);
+  }
+
+  /** The last stable offset of a log that ends at the archived offset. */
+  public long stableOffset(LogState log) {
+    Transactions known = log.transactions();
+    return producers.transactions().open().entrySet().stream()
+        // After an unclean election, the log may never end a transaction before its start.
+        .filter(it -> known.isOpen(it.getKey()) || known.markerOf(it.getKey()).offset() >= offset)
+        .mapToLong(it -> it.getValue().firstOffset())
+        .reduce(offset, Math::min);
+  }
+}

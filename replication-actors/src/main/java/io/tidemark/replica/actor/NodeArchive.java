@@ -1,0 +1,120 @@
+package io.tidemark.replica.actor;
+
+import io.tidemark.archive.ArchiveSettings;
+import io.tidemark.archive.ObjectStore;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.archive.ReadCache;
+import io.tidemark.archive.RemoteLog;
+import io.tidemark.protocol.PartitionId;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A node's object store, and the only threads that its replicas let wait for it. Uploads and reads
+ * have their own, so that neither starves the other. They are daemons, so a store that hangs does
+ * not keep the process alive.
+ */
+public final class NodeArchive implements AutoCloseable {
+  private static final long CACHE_BYTES = Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8);
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(15);
+
+  private final ObjectStore store;
+  private final ArchiveSettings settings;
+  private final Supplier<UUID> clusterId;
+  private final ThreadPoolExecutor uploads = pool("tidemark-upload", 4, 100_000);
+  private final ThreadPoolExecutor reads = pool("tidemark-remote-read", 8, 1_000);
+  private final ReadCache cache = new ReadCache(it -> run(reads, READ_TIMEOUT, it), CACHE_BYTES);
+
+  /**
+   * @param clusterId returns null until this node has metadata
+   */
+  public NodeArchive(ObjectStore store, ArchiveSettings settings, Supplier<UUID> clusterId) {
+    this.store = store;
+    this.settings = settings;
+    this.clusterId = clusterId;
+  }
+
+  private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(waiting),
+            work -> {
+              Thread thread = new Thread(work, name);
+              thread.setDaemon(true);
+              return thread;
+            });
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  public ObjectStore store() {
+    return store;
+  }
+
+  ArchiveSettings settings() {
+    return settings;
+  }
+
+  PartitionFolder folderOf(PartitionId id) {
+    UUID cluster = clusterId.get();
+    if (cluster == null) {
+      throw new ObjectStoreException("this node does not know its cluster's id yet", null);
+    }
+    return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
+  }
+
+  <T> CompletableFuture<T> read(PartitionId id, Function<RemoteLog, CompletableFuture<T>> read) {
+    return CompletableFuture.completedFuture(id)
+        .thenCompose(it -> read.apply(new RemoteLog(folderOf(it), cache)));
+  }
+
+  <T> CompletableFuture<T> upload(Supplier<T> task) {
+    return run(uploads, UPLOAD_TIMEOUT, task);
+  }
+
+  /** A call that has timed out in the queue is skipped. */
+  private <T> CompletableFuture<T> run(ThreadPoolExecutor pool, Duration limit, Supplier<T> call) {
+    CompletableFuture<T> result;
+    try {
+      result = CompletableFuture.supplyAsync(call, pool);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(silent("has too many calls that wait"));
+    }
+    return result
+        .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    failure instanceof TimeoutException
+                        ? silent("has not answered for " + limit.toMinutes() + " minutes")
+                        : failure));
+  }
+
+  private ObjectStoreException silent(String what) {
+    return new ObjectStoreException("the store " + store.urlOf("") + " " + what, null);
+  }
+
+  @Override
+  public void close() {
+    // No interrupts, because they would close the files of a log.
+    uploads.getQueue().clear();
+    reads.getQueue().clear();
+    uploads.shutdown();
+    reads.shutdown();
+    store.close();
+  }
+}

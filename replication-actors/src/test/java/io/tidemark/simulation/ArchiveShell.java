@@ -1,0 +1,170 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.archive.ArchiveProgress;
+import io.tidemark.archive.ArchiveTask;
+import io.tidemark.archive.MemoryStore;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.archive.ReadCache;
+import io.tidemark.archive.RemoteLog;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.BatchReader;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs a replica's real uploads and remote reads against a store that delays, fails, and loses
+ * answers. A write may arrive long after its sender has given up or died.
+ */
+final class ArchiveShell {
+  private final ReplicaShell replica;
+  private final Simulation sim;
+  private final ReadCache cache;
+
+  ArchiveShell(ReplicaShell replica) {
+    this.replica = replica;
+    this.sim = replica.node.sim;
+    this.cache = new ReadCache(this::readNow, 8 << 10);
+  }
+
+  private CompletableFuture<Object> readNow(Supplier<Object> read) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          sim.archive.mayFail();
+          return read.get();
+        },
+        Runnable::run);
+  }
+
+  private long delay() {
+    boolean slow = !sim.faults.isHealed() && sim.random.happens(0.1);
+    return 1 + sim.random.below((slow ? 900 : 10) * MS);
+  }
+
+  void run(ArchiveTask task) {
+    replica.node.after(delay(), Kind.DISK, "the store is asked", () -> runNow(task));
+  }
+
+  private void runNow(ArchiveTask task) {
+    if (replica.isStopped()) {
+      return;
+    }
+    List<Runnable> writes = new ArrayList<>();
+    MemoryStore delaying =
+        new MemoryStore(sim.archive.store) {
+          @Override
+          public void put(String name, List<ByteBuffer> content) {
+            sim.archive.uploads(replica, task, content);
+            writes.add(() -> sim.archive.put(replica.partition, name, content));
+          }
+        };
+    PartitionFolder folder =
+        new PartitionFolder(delaying, sim.archive.folderOf(replica.partition).path());
+    try {
+      sim.archive.mayFail();
+      ArchiveProgress progress = sim.rules.archive(task, sourceOf(task), folder, sim.now / MS);
+      long arrives = writes.isEmpty() ? 0 : delay();
+      writes.forEach(it -> sim.scheduler.add(sim.now + arrives, Kind.DISK, 0, "an object", it));
+      if (!sim.faults.isHealed() && sim.random.happens(0.1)) {
+        sim.coverage.count("store-answer-lost");
+        end(delay(), new ReplicaInput.ArchiveUsed(task, null, "no answer"));
+      } else {
+        long answered = sim.rules.uploadIsAnswered(arrives + 1);
+        end(answered, new ReplicaInput.ArchiveUsed(task, progress, null));
+      }
+    } catch (ObjectStoreException | IllegalStateException e) {
+      sim.coverage.count(e instanceof ObjectStoreException ? "upload-failed" : "upload-overtaken");
+      end(1, new ReplicaInput.ArchiveUsed(task, null, e.getMessage()));
+    }
+  }
+
+  private BatchSource sourceOf(ArchiveTask task) {
+    return (from, limit, maxBytes) -> {
+      if (!sim.faults.isHealed()
+          && replica.log.unreadable().stream()
+              .anyMatch(it -> it.base() <= from && from < it.end())) {
+        throw new IllegalStateException("the disk is damaged");
+      }
+      return replica.log.read(task.log(), from, limit, maxBytes);
+    };
+  }
+
+  private void end(long delay, ReplicaInput result) {
+    replica.node.after(delay, Kind.DISK, "the store answers", () -> replica.give(result));
+  }
+
+  void run(ReplicaEffect.ReadTrailer read) {
+    ReplicaInput result;
+    try {
+      var event =
+          remote(
+              read.localStartOffset() - 1,
+              it -> it.install(read.startOffset(), read.localStartOffset(), read.epoch()));
+      result = new ReplicaInput.TrailerRead(read.requestId(), event, null);
+    } catch (ObjectStoreException e) {
+      result = new ReplicaInput.TrailerRead(read.requestId(), null, e.getMessage());
+    }
+    end(delay(), result);
+  }
+
+  FetchResponse read(ReplicaEffect.ReadAndAnswer read) {
+    try {
+      RemoteLog.Read found =
+          remote(
+              read.from(), it -> it.read(read.log(), read.from(), read.limit(), read.maxBytes()));
+      sim.coverage.count("remote-read");
+      return read.answerWith(found.batches(), found.aborted());
+    } catch (ObjectStoreException e) {
+      return read.failed(ErrorCode.OFFSET_NOT_AVAILABLE);
+    }
+  }
+
+  /**
+   * @param expected the result of a search in all batches that the log stands for
+   */
+  ListOffsetsResponse find(ReplicaEffect.FindAndAnswer find, ListOffsetsResponse expected) {
+    try {
+      BatchReader.Found found =
+          remote(
+              find.log().startOffset(), it -> it.find(find.log(), find.timestamp(), find.limit()));
+      boolean isRemote =
+          0 <= expected.offset() && expected.offset() < find.log().localStartOffset();
+      if (isRemote ? found == null || found.offset() != expected.offset() : found != null) {
+        throw new Violation(
+            "26", "%s finds %s instead of %s".formatted(replica.node, found, expected));
+      }
+      sim.coverage.count("remote-search");
+      return expected;
+    } catch (ObjectStoreException e) {
+      return ListOffsetsResponse.failed(
+          ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader());
+    }
+  }
+
+  private <T> T remote(long offset, Function<RemoteLog, CompletableFuture<T>> read) {
+    try {
+      return read.apply(new RemoteLog(sim.archive.folderOf(replica.partition), cache)).join();
+    } catch (CompletionException e) {
+      if (!(e.getCause() instanceof ObjectStoreException failure)) {
+        throw e;
+      }
+      if (failure.isLost() && !sim.archive.isDeleted(replica.partition, offset)) {
+        throw new Violation("26", "%s with %s: %s".formatted(replica.node, replica.log, failure));
+      }
+      throw failure;
+    }
+  }
+}

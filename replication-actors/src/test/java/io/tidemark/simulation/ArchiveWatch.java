@@ -1,0 +1,368 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.archive.ArchiveSettings;
+import io.tidemark.archive.ArchiveTask;
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.ArchivedObject;
+import io.tidemark.archive.Cover;
+import io.tidemark.archive.LogRange;
+import io.tidemark.archive.MemoryStore;
+import io.tidemark.archive.ObjectName;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.common.PartitionState;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replication.FollowerLogRules;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The object store, and invariant 26. It notes the logs of leaders from time to time as a backup
+ * does, restores them, and deletes what the oldest one does not need.
+ */
+final class ArchiveWatch {
+  static final String COVERAGE =
+      "object-uploaded base-uploaded store-answer-lost upload-failed local-start-advanced"
+          + " remote-part-installed remote-read remote-search log-restored base-restored"
+          + " objects-deleted";
+
+  private static final UUID CLUSTER = new UUID(0, 7);
+
+  /** A leader's log at one moment, and the batches that it stands for. */
+  private static final class Noted {
+    final LogRange range;
+    final List<RecordBatch> written;
+    boolean isComplete;
+
+    Noted(LogRange range, List<RecordBatch> written) {
+      this.range = range;
+      this.written = written;
+    }
+  }
+
+  private static final class Partition {
+    final List<Noted> kept = new ArrayList<>();
+
+    /** Each offset with its epoch that an object has ever had. */
+    final Set<Long> uploaded = new HashSet<>();
+
+    /** The objects below it may be deleted, because a leader has deleted their records. */
+    long deletedTo;
+
+    /** Whether a request or a full disk has allowed a replica to run ahead of the uploads. */
+    boolean mayCleanAhead;
+
+    boolean mayDeleteAhead;
+  }
+
+  final MemoryStore store = new MemoryStore();
+  private final Simulation sim;
+  private final Map<PartitionId, Partition> partitions = new HashMap<>();
+  private ArchiveSettings settings;
+  private long awayUntil;
+
+  ArchiveWatch(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** Null in a profile without a store. */
+  ArchiveSettings settings() {
+    if (settings == null && sim.profile.archives()) {
+      settings =
+          new ArchiveSettings("memory:", 50 + sim.random.below(300), 200 + sim.random.below(1_500));
+    }
+    return settings;
+  }
+
+  PartitionFolder folderOf(PartitionId id) {
+    return PartitionFolder.of(store, CLUSTER, id.topicId(), id.partition());
+  }
+
+  private Partition of(PartitionId id) {
+    return partitions.computeIfAbsent(id, it -> new Partition());
+  }
+
+  void mayFail() {
+    if (sim.faults.isHealed()) {
+      return;
+    }
+    if (sim.random.happens(0.005)) {
+      awayUntil = sim.now + sim.random.below(1_500 * MS);
+    }
+    if (sim.now < awayUntil || sim.random.happens(0.05)) {
+      throw new ObjectStoreException("the store is away", null);
+    }
+  }
+
+  boolean isDeleted(PartitionId id, long offset) {
+    return offset < of(id).deletedTo;
+  }
+
+  private static List<RecordBatch> batchesOf(List<ByteBuffer> object) {
+    return object.subList(0, object.size() - 1).stream()
+        .flatMap(it -> RecordBatches.list(it).stream())
+        .toList();
+  }
+
+  /** An object has only committed records, of transactions whose markers are committed. */
+  void uploads(ReplicaShell by, ArchiveTask task, List<ByteBuffer> object) {
+    PartitionWatch watch = sim.invariants.partition(by.partition);
+    if (!watch.holdsSince(task.log().lastEpoch())) {
+      return;
+    }
+    for (RecordBatch batch : batchesOf(object)) {
+      boolean hasEnded =
+          !batch.isTransactional()
+              || watch.wasUnclean()
+              || watch.oracle().isAnyDeleted()
+              || watch.oracle().committed().stream()
+                  .anyMatch(
+                      it ->
+                          it.base() >= batch.baseOffset()
+                              && it.producerId() == batch.producerId()
+                              && it.firstSequence() < 0);
+      if (batch.nextOffset() > watch.oracle().end() || !hasEnded) {
+        throw new Violation(
+            "26",
+            "%s uploads offset %d, which is not stable".formatted(by.node, batch.baseOffset()));
+      }
+    }
+  }
+
+  void put(PartitionId id, String name, List<ByteBuffer> object) {
+    store.put(name, object);
+    sim.coverage.count(name.endsWith(".base") ? "base-uploaded" : "object-uploaded");
+    for (RecordBatch batch : batchesOf(object)) {
+      for (long offset = batch.baseOffset(); offset < batch.nextOffset(); offset++) {
+        of(id).uploaded.add(offset << 24 | batch.leaderEpoch());
+      }
+    }
+  }
+
+  void receives(ReplicaShell replica, ReplicaInput input) {
+    Partition partition = of(replica.partition);
+    partition.mayDeleteAhead |=
+        input instanceof ReplicaInput.CheckRetention it && it.diskNearlyFull();
+    partition.mayCleanAhead |=
+        input instanceof ReplicaInput.Asked ask && ask.request() instanceof CompactRequest
+            || input instanceof ReplicaInput.CheckCompaction it && it.disk().nearlyFull();
+  }
+
+  /** No record leaves a disk, or is cleaned, before its upload. */
+  void persists(ReplicaShell replica, LogEvent event) {
+    Partition partition = of(replica.partition);
+    if (event instanceof LogEvent.LocalStartAdvanced it) {
+      sim.coverage.count("local-start-advanced");
+      isUploadedTo(replica, it.localStartOffset());
+    } else if (event instanceof LogEvent.RemotePartInstalled) {
+      sim.coverage.count("remote-part-installed");
+    } else if (event instanceof LogEvent.LogStartAdvanced it
+        && replica.core().isLeader()
+        && !partition.mayDeleteAhead) {
+      isUploadedTo(replica, it.startOffset());
+    } else if (event instanceof LogEvent.BatchesCleaned it
+        && it.completed() != null
+        && !partition.mayCleanAhead
+        && !partition.mayDeleteAhead
+        && !sim.invariants.partition(replica.partition).wasUnclean()) {
+      isUploadedTo(replica, it.completed().highWatermark());
+    }
+  }
+
+  private void isUploadedTo(ReplicaShell replica, long end) {
+    Partition partition = of(replica.partition);
+    LogState log = replica.log.state();
+    long from = Math.max(log.localStartOffset(), partition.deletedTo);
+    // A follower may begin below its leader, which has never had the records to upload them.
+    from =
+        replica.core().isLeader()
+            ? from
+            : Math.max(from, sim.invariants.partition(replica.partition).oracle().deletedTo());
+    for (long offset = from; offset < end; offset++) {
+      if (!partition.uploaded.contains(offset << 24 | log.epochs().epochAt(offset))) {
+        throw new Violation(
+            "26",
+            "%s gives up offset %d of %s, which is not uploaded"
+                .formatted(replica.node, offset, replica.log));
+      }
+    }
+  }
+
+  /** Also reads old records, as clients do. */
+  void backUp() {
+    for (PartitionId id : sim.invariants.partitions().keySet()) {
+      ReplicaShell leader = leaderOf(id);
+      if (leader != null) {
+        note(leader, leader.core().highWatermark());
+        expire(id);
+        long offset = sim.random.below(leader.log.state().localStartOffset() + 1);
+        if (leader.log.state().hasRemotePart()) {
+          int any = sim.random.oneOf(sim.invariants.partition(id).state().replicas());
+          sim.askReplica(
+              0, any, FetchRequest.reader(id, -1, offset, 0, 300), it -> readBack(id, it));
+          var search =
+              new ListOffsetsRequest(
+                  id, -1, ListOffsetsRequest.Position.AT_TIME, sim.random.below(sim.now / MS + 1));
+          sim.askReplica(0, leader.node.id, search, it -> {});
+        }
+      }
+    }
+    if (!sim.faults.isHealed()) {
+      sim.clients.after(sim.random.below(400 * MS), "a backup", this::backUp);
+    }
+  }
+
+  private void readBack(PartitionId id, Object response) {
+    PartitionWatch watch = sim.invariants.partition(id);
+    if (!watch.wasUnclean()) {
+      for (RecordBatch batch : RecordBatches.list(((FetchResponse) response).records())) {
+        CompactionWatch.hasWrittenRecords(
+            batch, batch.baseOffset(), watch.oracle()::at, "a reader");
+      }
+    }
+  }
+
+  private ReplicaShell leaderOf(PartitionId id) {
+    PartitionState state = sim.invariants.partition(id).state();
+    BrokerShell broker =
+        state == null || state.leader() < 0 ? null : sim.node(state.leader()).broker();
+    ReplicaShell leader = broker == null ? null : broker.replica(id);
+    return leader != null
+            && !leader.isStopped()
+            && leader.core().isLeader()
+            && leader.core().leaderEpoch() == state.leaderEpoch()
+        ? leader
+        : null;
+  }
+
+  private Noted note(ReplicaShell leader, long end) {
+    LogRange range = LogRange.of(leader.log.state(), end);
+    List<RecordBatch> written =
+        leader.log.batches().stream()
+            .filter(it -> it.end() > range.start() && it.end() <= end)
+            .map(SimulatedBatch::batch)
+            .toList();
+    Noted noted = new Noted(range, written);
+    of(leader.partition).kept.add(noted);
+    return noted;
+  }
+
+  /** Keeps up to three complete backups, and those that are still incomplete after the first. */
+  private void expire(PartitionId id) {
+    List<Noted> kept = of(id).kept;
+    PartitionFolder folder = folderOf(id);
+    ArchivedLog before = ArchivedLog.list(folder);
+    kept.stream()
+        .filter(it -> !it.isComplete)
+        .forEach(it -> it.isComplete = restores(id, before, it));
+    while (kept.stream().skip(1).filter(it -> it.isComplete).count() >= 3) {
+      kept.remove(0);
+    }
+    LogRange oldest = kept.get(0).range;
+    LogRange newest = kept.get(kept.size() - 1).range;
+    sim.rules.deleteUnneeded(before, folder, oldest, newest, leaderOf(id).log.state());
+    of(id).deletedTo = Math.max(of(id).deletedTo, Math.min(oldest.start(), newest.start()));
+    ArchivedLog after = ArchivedLog.list(folder);
+    if (!after.equals(before)) {
+      sim.coverage.count("objects-deleted");
+      for (Noted noted : kept) {
+        if (noted.isComplete && !restores(id, after, noted)) {
+          throw new Violation(
+              "26", "the backup %s is no longer in %s".formatted(noted.range, after));
+        }
+      }
+    }
+  }
+
+  /** Returns false if the backup is incomplete. A complete one must give the log as it was. */
+  private boolean restores(PartitionId id, ArchivedLog listing, Noted noted) {
+    Cover cover = listing.cover(noted.range);
+    if (!cover.isComplete()) {
+      return false;
+    }
+    if (cover.start() > Math.max(noted.range.start(), of(id).deletedTo)) {
+      throw new Violation("26", "the backup %s begins at %d".formatted(noted.range, cover.start()));
+    }
+    LogState log = LogState.EMPTY.apply(cover.firstEvent(folderOf(id)));
+    List<RecordBatch> restored = new ArrayList<>();
+    for (ObjectName name : cover.objects()) {
+      ArchivedObject object = ArchivedObject.open(folderOf(id), name);
+      for (int i = 0; i < object.ranges(); i++) {
+        long from = log.endOffset();
+        List<RecordBatch> next =
+            RecordBatches.list(object.read(i)).stream()
+                .filter(it -> it.nextOffset() > from && it.baseOffset() < cover.end())
+                .toList();
+        if (!next.isEmpty() && from < cover.end()) {
+          var checked = FollowerLogRules.check(log, RecordBatches.join(next), Integer.MAX_VALUE);
+          if (checked.problem() != null) {
+            throw new Violation("26", "%s in %s".formatted(checked.problem(), cover));
+          }
+          log = log.apply(new LogEvent.BatchesAppended(checked.good(), 0));
+          restored.addAll(next);
+        }
+      }
+    }
+    List<RecordBatch> written =
+        noted.written.stream()
+            .filter(it -> it.nextOffset() > cover.start() && cover.start() < cover.end())
+            .toList();
+    boolean isSame =
+        cover.cleanedHighWatermark() == 0
+            ? buffersOf(written).equals(buffersOf(restored))
+            : KeyedRecords.live(written, cover.start())
+                .equals(KeyedRecords.live(restored, cover.start()));
+    if (!isSame || log.endOffset() != cover.end()) {
+      throw new Violation("26", "%s gives another log than %s was".formatted(cover, noted.range));
+    }
+    sim.coverage.count(cover.cleanedHighWatermark() == 0 ? "log-restored" : "base-restored");
+    return true;
+  }
+
+  private static List<ByteBuffer> buffersOf(List<RecordBatch> batches) {
+    return batches.stream().map(RecordBatch::buffer).toList();
+  }
+
+  /** In the end, the store has all stable records of each leader. */
+  void comesToRest() {
+    long end = sim.now + Simulation.TIMEOUT;
+    for (PartitionId id : sim.invariants.image().partitions().keySet()) {
+      while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {
+        if (sim.now > end) {
+          throw new Violation(
+              "26",
+              "the store never gets %s, but has %s"
+                  .formatted(leaderOf(id).log, ArchivedLog.list(folderOf(id))));
+        }
+        for (long until = sim.now + 100 * MS; sim.now < until; ) {
+          sim.step();
+        }
+      }
+    }
+  }
+
+  private boolean isUploaded(ReplicaShell leader) {
+    LogState log = leader.log.state();
+    long stable = log.lastStableOffset(leader.core().highWatermark());
+    return stable < log.cleaning().highWatermark()
+        || restores(
+            leader.partition, ArchivedLog.list(folderOf(leader.partition)), note(leader, stable));
+  }
+}
