@@ -24,6 +24,7 @@
     <module>replication-actors</module>
     <module>cluster-config</module>
     <module>kafka-protocol</module>
+    <module>s3</module>
     <module>tools</module>
     <module>testkit</module>
     <module>projection</module>
@@ -151,6 +152,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-recipes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

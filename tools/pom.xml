@@ -30,6 +30,11 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-management</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-s3</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- The demo starts its nodes with it. -->
     <dependency>
       <groupId>io.tidemark</groupId>
