@@ -1,10 +1,9 @@
 package io.tidemark.cluster.internal;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -12,37 +11,78 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Finds free ports of the loopback address. They are below the range that the system uses for
  * outgoing connections, which could take a port before its node does.
+ *
+ * <p>Each process takes its ports in turn from a block of its own. So tests that run side by side
+ * do not take a port whose node is starting or restarting.
  */
 public final class FreePorts {
+  private static final String HOST = "127.0.0.1";
   private static final int FIRST = 20_000;
-  private static final int LAST = 32_000;
+  private static final int BLOCKS = 24;
+  private static final int BLOCK_PORTS = 500;
+
+  /** The test kit gives the two ports after a configured one to its other nodes. */
+  private static final int STEP = 3;
+
+  private static final int STEPS = BLOCK_PORTS / STEP - 1;
+
+  /** Bound to the block's first port until the process ends. It accepts no connections. */
+  private static final Socket CLAIM = claimBlock();
+
+  private static int turn;
 
   private FreePorts() {}
 
-  /** Different ports, all free now. They are not reserved. */
-  @SuppressWarnings("AddressSelection") // It is an address, not a name.
-  public static List<Integer> find(int count) {
-    List<ServerSocket> reserved = new ArrayList<>();
-    while (reserved.size() < count) {
-      int port = ThreadLocalRandom.current().nextInt(FIRST, LAST);
-      try {
-        reserved.add(new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1")));
-      } catch (BindException e) {
-        // The port is in use: try another one.
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+  /**
+   * Different ports, all free now.
+   *
+   * @throws IllegalStateException if too few are free
+   */
+  public static synchronized List<Integer> find(int count) {
+    List<Integer> ports = new ArrayList<>();
+    for (int tries = 0; tries < STEPS && ports.size() < count; tries++) {
+      turn = turn % STEPS + 1;
+      int port = CLAIM.getLocalPort() + STEP * turn;
+      if (isFree(port)) {
+        ports.add(port);
       }
     }
-    List<Integer> ports = reserved.stream().map(ServerSocket::getLocalPort).toList();
-    reserved.forEach(FreePorts::close);
-    return ports;
+    if (ports.size() < count) {
+      throw new IllegalStateException(
+          "%d ports are needed, but only %d after port %d are free; stop other nodes"
+              .formatted(count, ports.size(), CLAIM.getLocalPort()));
+    }
+    return List.copyOf(ports);
   }
 
-  private static void close(ServerSocket socket) {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  private static boolean isFree(int port) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(HOST, port));
+      return true;
+    } catch (IOException inUse) {
+      return false;
     }
+  }
+
+  private static boolean binds(Socket socket, int port) {
+    try {
+      socket.bind(new InetSocketAddress(HOST, port));
+      return true;
+    } catch (IOException claimed) {
+      return false;
+    }
+  }
+
+  private static Socket claimBlock() {
+    int start = ThreadLocalRandom.current().nextInt(BLOCKS);
+    for (int i = 0; i < BLOCKS; i++) {
+      int port = FIRST + (start + i) % BLOCKS * BLOCK_PORTS;
+      Socket socket = new Socket();
+      if (binds(socket, port)) {
+        return socket;
+      }
+    }
+    throw new IllegalStateException(
+        "%d processes already use the ports from %d; stop some of them".formatted(BLOCKS, FIRST));
   }
 }
