@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class AccountLoad {
   private static final long RETRY_NANOS = 100_000_000;
-
+  private static final long NANOS_PER_RETRY = 200_000;
   private static final long MAX_RETRY_NANOS = 2_000_000_000L;
   private static final long AUDIT_NANOS = 120_000_000_000L;
   private static final long AUDIT_RETRY_NANOS = 5_000_000_000L;
@@ -141,10 +141,12 @@ public final class AccountLoad {
           .forEach(it -> send(it, Account.AUDIT, now));
       return;
     }
+    // Otherwise the retries of many accounts would keep the nodes from recovering them.
+    long waiting = Arrays.stream(accounts).filter(it -> it.sentAt != 0).count();
+    long leastNanos = Math.max(RETRY_NANOS, waiting * NANOS_PER_RETRY);
     for (Depositor account : accounts) {
-      // The pauses grow, or the retries of many accounts would keep the nodes from recovering them.
       long retryNanos =
-          Math.max(RETRY_NANOS, Math.min(MAX_RETRY_NANOS, (now - account.begunAt) / 3));
+          Math.max(leastNanos, Math.min(MAX_RETRY_NANOS, (now - account.begunAt) / 3));
       if (account.sentAt == 0 ? now - account.dueAt >= 0 : now - account.sentAt >= retryNanos) {
         account.begunAt = account.sentAt == 0 ? now : account.begunAt;
         send(account, "" + account.number, now);
