@@ -152,6 +152,11 @@ public final class LogAccess {
     writing = null;
   }
 
+  /** Returns whether the cache still has batches. */
+  public boolean expireCache() {
+    return cache.expire(System.nanoTime());
+  }
+
   /** Returns the batches if they are in memory; otherwise null. */
   public ByteBuffer cached(long from, long limit, int maxBytes) {
     // The cache may still have batches that a pass has replaced.

@@ -82,6 +82,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private record CheckRetention() implements ReplicaMessage.Local {}
 
+  private record ExpireCache() implements ReplicaMessage.Local, DeadLetterSuppression {}
+
   private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private record CleanerStepped(CleanerProgress progress, Throwable failure)
@@ -111,6 +113,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       NodeArchive archive) {}
 
   private static final Duration WITHOUT_RECORDS = Duration.ofSeconds(1);
+  private static final ExpireCache EXPIRE_CACHE = new ExpireCache();
+  private static final Duration CACHE_CHECK = Duration.ofSeconds(10);
 
   private final Node node;
   private final PartitionId partition;
@@ -214,6 +218,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(FetchResponder.SearchDisk.class, this::onSearchDisk)
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(AwaitRecords.class, this::onAwaitRecords)
+        .onMessage(ExpireCache.class, this::onExpireCache)
         .onMessage(CheckRetention.class, this::onCheckRetention)
         .onMessage(CheckCompaction.class, this::onCheckCompaction)
         .onMessage(CleanerStepped.class, this::onCleanerStepped)
@@ -279,6 +284,13 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
 
     return run(new ReplicaInput.Answered(reply.requestId(), reply.response()));
+  }
+
+  private Behavior<ReplicaMessage> onExpireCache(ExpireCache tick) {
+    if (!log.expireCache()) {
+      timers.cancel(tick);
+    }
+    return this;
   }
 
   private Behavior<ReplicaMessage> onCheckRetention(CheckRetention tick) {
@@ -351,6 +363,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
     if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
       log.persisted(persisted.state());
+      if (!timers.isTimerActive(EXPIRE_CACHE)) {
+        timers.startTimerWithFixedDelay(EXPIRE_CACHE, CACHE_CHECK);
+      }
       return run(new ReplicaInput.LogPersisted(persisted.state()));
     }
     if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {

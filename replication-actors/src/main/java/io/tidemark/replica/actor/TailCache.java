@@ -58,6 +58,7 @@ public final class TailCache {
   private long older;
 
   private long turned;
+  private long appendedAt;
 
   public TailCache(Budget budget) {
     this.budget = budget;
@@ -69,6 +70,7 @@ public final class TailCache {
    * @param now nanoseconds from any origin
    */
   public void append(List<RecordBatch> appended, long now) {
+    appendedAt = now;
     if (batches.isEmpty()) {
       turn(now);
     } else if (now - turned >= ENOUGH_NANOS) {
@@ -84,6 +86,18 @@ public final class TailCache {
     while (batches.size() > 1 && (bytes > MAX_BYTES || budget.isExceeded())) {
       removeFirst();
     }
+  }
+
+  /**
+   * Gives the memory of an idle log to the others.
+   *
+   * @return whether batches are left
+   */
+  public boolean expire(long now) {
+    if (now - appendedAt >= ENOUGH_NANOS) {
+      clear();
+    }
+    return !batches.isEmpty();
   }
 
   private void turn(long now) {

@@ -1,5 +1,7 @@
 package io.tidemark.replica.actor;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.tidemark.replica.ScenarioBatches.numbered;
 import static io.tidemark.replica.ScenarioBatches.records;
 import static io.tidemark.replica.ScenarioBatches.stored;
@@ -81,6 +83,22 @@ class TailCacheTest {
     mine.append(RecordBatches.list(numbered(0, 1, 1)), 0);
 
     assertNotNull(mine.read(0, 2, 1 << 20));
+  }
+
+  @Test
+  void an_idle_log_gives_its_room_to_others() {
+    long second = TimeUnit.SECONDS.toNanos(1);
+    TailCache.Budget budget = new TailCache.Budget(150);
+    TailCache idle = new TailCache(budget);
+    idle.append(RecordBatches.list(numbered(0, 0, 2)), second);
+    assertTrue(idle.expire(second));
+
+    assertFalse(idle.expire(2 * second));
+
+    TailCache busy = new TailCache(budget);
+    busy.append(RecordBatches.list(numbered(0, 0, 1)), 0);
+    busy.append(RecordBatches.list(numbered(0, 1, 1)), 0);
+    assertNotNull(busy.read(0, 2, 1 << 20));
   }
 
   @Test
