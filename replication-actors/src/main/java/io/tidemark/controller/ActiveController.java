@@ -159,7 +159,7 @@ final class ActiveController {
       return registration.unregister(r.brokerId(), changes, nowNanos);
     }
     if (request instanceof Heartbeat r) {
-      return liveness.heartbeat(r, changes, nowNanos);
+      return liveness.heartbeat(r, changes, highWatermark, nowNanos);
     }
     if (request instanceof BrokerDied r) {
       return liveness.died(r, changes);

@@ -37,7 +37,8 @@ final class BrokerLiveness {
     this.firstOffset = firstOffset;
   }
 
-  ControllerResponse heartbeat(Heartbeat request, MetadataBatchBuilder changes, long nowNanos) {
+  ControllerResponse heartbeat(
+      Heartbeat request, MetadataBatchBuilder changes, long highWatermark, long nowNanos) {
     int id = request.brokerId();
     Broker broker = changes.image().brokers().get(id);
     if (broker == null) {
@@ -54,13 +55,17 @@ final class BrokerLiveness {
           broker.epoch(),
           request.brokerEpoch());
     }
-    sessions.recordHeartbeat(id, nowNanos);
+    sessions.recordProgress(id, request.metadataOffset(), highWatermark, nowNanos);
+    boolean isStale = sessions.isStale(id, nowNanos);
+    if (!isStale) {
+      sessions.recordHeartbeat(id, nowNanos);
+    }
     standbys.reported(id, request.loaded());
     if (request.wantShutdown() && !broker.shuttingDown()) {
       changes.add(new BrokerShuttingDown(id, broker.epoch()));
       changes.reelect(Set.of(id), (election, state) -> election.handOver(state, id));
       sessions.statusChanged(id, changes.image().nextOffset());
-    } else if (mayUnfence(broker, request)) {
+    } else if (!isStale && mayUnfence(broker, request)) {
       changes.add(new BrokerUnfenced(id, broker.epoch()));
       changes.reelect(Set.of(id), LeaderElection::elect);
       sessions.statusChanged(id, changes.image().nextOffset());
@@ -85,6 +90,12 @@ final class BrokerLiveness {
       return refuse(
           ErrorCode.STALE_BROKER_EPOCH,
           "broker %d is fenced, or its lease is revoked; other nodes may do its work",
+          broker.id());
+    }
+    if (sessions.isStale(broker.id(), nowNanos)) {
+      return refuse(
+          ErrorCode.STALE_BROKER_EPOCH,
+          "broker %d reads no new metadata; check its link from the controller",
           broker.id());
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);

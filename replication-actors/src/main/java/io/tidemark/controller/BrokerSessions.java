@@ -20,6 +20,7 @@ final class BrokerSessions {
 
   private final long timeoutNanos;
   private final Map<Integer, Session> sessions = new HashMap<>();
+  private final Map<Integer, Progress> progress = new HashMap<>();
   private long ranAt;
   private long pausedNanos;
 
@@ -44,7 +45,34 @@ final class BrokerSessions {
     sessions.put(brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId)));
   }
 
+  /**
+   * @param nanos when the broker was last current, or first reported this offset
+   */
+  private record Progress(long metadataOffset, boolean isCurrent, long nanos) {}
+
+  void recordProgress(int brokerId, long metadataOffset, long highWatermark, long nowNanos) {
+    Progress last = progress.get(brokerId);
+    boolean isCurrent = metadataOffset >= highWatermark;
+    boolean moved = isCurrent || last == null || last.metadataOffset() != metadataOffset;
+    progress.put(
+        brokerId,
+        new Progress(metadataOffset, isCurrent, moved ? nowNanos - pausedNanos : last.nanos()));
+  }
+
+  /**
+   * Returns whether the broker has read none of the committed metadata that it lacks, for one and a
+   * half sessions. Its link may be broken in one direction. It would go on leading without learning
+   * of any change of the in-sync replicas, so its requests must not renew its session.
+   */
+  boolean isStale(int brokerId, long nowNanos) {
+    Progress last = progress.get(brokerId);
+    return last != null
+        && !last.isCurrent()
+        && nowNanos - pausedNanos - last.nanos() > timeoutNanos / 2 * 3;
+  }
+
   void forget(int brokerId) {
+    progress.remove(brokerId);
     sessions.remove(brokerId);
   }
 

@@ -9,9 +9,13 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataSnapshot;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
+import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RevokeLease;
+import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 class BrokerLivenessTest {
@@ -45,6 +49,39 @@ class BrokerLivenessTest {
     }
 
     assertTrue(broker(1).fenced());
+  }
+
+  /** Broker 1 sends heartbeats and asks for its lease. Broker 2's lease adds metadata. */
+  private void runWithOffsets(int seconds, LongSupplier offsetOfBroker1) {
+    for (int i = 0; i < seconds; i++) {
+      controller.ask(new ConfirmSession(2, new UUID(2, 1)));
+      controller.beat(2);
+      controller.ask(new Heartbeat(1, controller.epoch(1), offsetOfBroker1.getAsLong(), false));
+      controller.ask(new ConfirmSession(1, new UUID(1, 1)));
+      controller.tickAt(controller.now + SECOND);
+    }
+  }
+
+  @Test
+  void a_broker_that_is_heard_but_reads_no_metadata_is_fenced_until_it_does() {
+    long last = controller.image.nextOffset();
+
+    runWithOffsets(6, () -> last);
+    assertTrue(broker(1).fenced());
+    assertFalse(broker(2).fenced());
+
+    controller.beat(1);
+    assertFalse(broker(1).fenced());
+  }
+
+  @Test
+  void a_broker_that_is_always_behind_but_advances_keeps_its_session() {
+    runWithOffsets(20, () -> controller.image.nextOffset() - 1);
+
+    assertTrue(
+        controller.batches.stream()
+            .flatMap(List::stream)
+            .noneMatch(MetadataRecord.BrokerFenced.class::isInstance));
   }
 
   @Test

@@ -1,13 +1,13 @@
 package io.tidemark.replica.actor;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.tidemark.replica.ScenarioBatches.numbered;
 import static io.tidemark.replica.ScenarioBatches.records;
 import static io.tidemark.replica.ScenarioBatches.stored;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.record.RecordBatches;
 import java.nio.ByteBuffer;
