@@ -26,6 +26,10 @@ final class TestDirectory implements AutoCloseable {
 
   @Override
   public void close() {
+    delete(path);
+  }
+
+  static void delete(Path path) {
     if (!Files.exists(path)) {
       return;
     }

@@ -16,9 +16,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +36,7 @@ final class TestNodes {
 
   private static final Logger LOG = LoggerFactory.getLogger(TestNodes.class);
   private static final String NAME = "tidemark";
+  private static final String LIGHT = "tidemark-testkit-system.conf";
   private static final String HOST = "127.0.0.1";
   private static final String CLIENT_PORT = "tidemark.ports.client";
   private static final List<String> OTHER_PORTS =
@@ -43,22 +47,31 @@ final class TestNodes {
   private record Cut(int one, int other) {}
 
   private final Path dir;
-  private final Config more;
+  private final NodeSettings settings;
+  private final BiConsumer<Integer, ActorSystem<Void>> application;
   private final List<Integer> ports;
   private final List<Integer> clientPorts;
 
   /** Those that are meant to run. */
   private final Map<Integer, ActorSystem<Void>> running = new ConcurrentHashMap<>();
 
+  /** The start of the application in each node's current actor system. */
+  private final Map<Integer, CompletableFuture<Void>> applications = new ConcurrentHashMap<>();
+
   /** Guarded by itself, also while a system starts that has to keep to them. */
   private final Set<Cut> cuts = new HashSet<>();
 
   /**
-   * @param more settings of the nodes, before the test kit's own
+   * @param settings override the test kit's own
    */
-  TestNodes(Path dir, int nodes, Config more) {
+  TestNodes(
+      Path dir,
+      int nodes,
+      NodeSettings settings,
+      BiConsumer<Integer, ActorSystem<Void>> application) {
     this.dir = dir;
-    this.more = more;
+    this.settings = settings;
+    this.application = application;
     List<Integer> free = FreePorts.find(2 * nodes + 1);
     this.ports = free.subList(0, nodes + 1);
     this.clientPorts = free.subList(nodes + 1, free.size());
@@ -79,11 +92,19 @@ final class TestNodes {
         .toList();
   }
 
-  /** The nodes share a host. So a port in the settings is node 1's, and the others follow it. */
+  /** The nodes share a host. So a port for all nodes is node 1's, and the others follow it. */
   private int portOf(String setting, int id, int otherwise) {
-    Config resolved = more.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
-    int first = resolved.hasPath(setting) ? resolved.getInt(setting) : 0;
+    int own = portIn(settings.ofNode().apply(id), setting);
+    int first = portIn(settings.common(), setting);
+    if (own > 0) {
+      return own;
+    }
     return first > 0 ? first + id - 1 : otherwise;
+  }
+
+  private static int portIn(Config config, String setting) {
+    Config resolved = config.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+    return resolved.hasPath(setting) ? resolved.getInt(setting) : 0;
   }
 
   private Config portsOf(int id) {
@@ -102,12 +123,8 @@ final class TestNodes {
     Config own =
         ConfigFactory.parseMap(
             Map.of("akka.remote.artery.canonical.port", ports.get(id), Cuts.TEST_MODE, true));
-    Config light = ConfigFactory.parseResources("tidemark-testkit-system.conf");
     if (id == CLIENT) {
-      return own.withFallback(more)
-          .withFallback(light)
-          .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
-          .withFallback(defaults());
+      return own.withFallback(clientConfig(settings.common()));
     }
     Config node =
         ConfigFactory.parseMap(
@@ -121,11 +138,18 @@ final class TestNodes {
                 "tidemark.controller.voters",
                 addresses()));
     return own.withFallback(portsOf(id))
-        .withFallback(more)
+        .withFallback(settings.of(id))
         .withFallback(node)
-        .withFallback(light)
+        .withFallback(ConfigFactory.parseResources(LIGHT))
         .withFallback(ConfigFactory.parseResources("tidemark-testkit.conf"))
         .withFallback(ConfigFactory.parseResources("tidemark-node.conf"))
+        .withFallback(defaults());
+  }
+
+  static Config clientConfig(Config given) {
+    return given
+        .withFallback(ConfigFactory.parseResources(LIGHT))
+        .withFallback(ConfigFactory.parseResources("tidemark-client.conf"))
         .withFallback(defaults());
   }
 
@@ -162,6 +186,7 @@ final class TestNodes {
       }
       if (id != CLIENT) {
         Tidemark.get(system).joinCluster(system::terminate);
+        applications.put(id, startApplication(id, system));
       }
     } catch (RuntimeException e) {
       system.terminate();
@@ -169,6 +194,38 @@ final class TestNodes {
     }
     system.getWhenTerminated().whenComplete((done, failure) -> ended(id, system));
     return system;
+  }
+
+  private CompletableFuture<Void> startApplication(int id, ActorSystem<Void> system) {
+    return CompletableFuture.runAsync(
+        () -> application.accept(id, system),
+        task -> {
+          Thread thread = new Thread(task, "tidemark-testkit-start-" + id);
+          thread.setDaemon(true);
+          thread.start();
+        });
+  }
+
+  boolean isReady(int id) {
+    ActorSystem<Void> system = running.get(id);
+    CompletableFuture<Void> started = applications.get(id);
+    return system != null
+        && started != null
+        && started.isDone()
+        && !started.isCompletedExceptionally()
+        && Tidemark.get(system).isReady();
+  }
+
+  /** Throws if the application could not start on a node that is meant to run. */
+  void checkApplications() {
+    applications.forEach(
+        (id, started) -> {
+          try {
+            started.getNow(null);
+          } catch (CompletionException e) {
+            throw new IllegalStateException("onStart failed on node " + id, e.getCause());
+          }
+        });
   }
 
   /** The split-brain resolver ends a node that was cut off; it comes back as processes do. */
@@ -179,7 +236,7 @@ final class TestNodes {
         return;
       }
       try {
-        running.remove(id);
+        remove(id);
         start(id);
       } catch (RuntimeException e) {
         LOG.error("node {} does not start again", id, e);
@@ -198,14 +255,19 @@ final class TestNodes {
     return system;
   }
 
+  private ActorSystem<Void> remove(int id) {
+    applications.remove(id);
+    return running(id, running.remove(id));
+  }
+
   void kill(int id) {
-    ActorSystem<Void> system = running(id, running.remove(id));
+    ActorSystem<Void> system = remove(id);
     system.terminate();
     await(system.getWhenTerminated());
   }
 
   void stop(int id) {
-    ActorSystem<Void> system = running(id, running.remove(id));
+    ActorSystem<Void> system = remove(id);
     await(CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason()));
     await(system.getWhenTerminated());
   }

@@ -1,6 +1,7 @@
 /**
- * Runs one node or three in an application's JUnit tests. Start at {@link
- * io.tidemark.testkit.TidemarkTestKit}, which can also kill, restart and isolate nodes.
+ * Clusters for an application's tests, whose nodes a test can kill, restart and isolate. {@link
+ * io.tidemark.testkit.TidemarkTestKit} runs them in the test's JVM, and {@link
+ * io.tidemark.testkit.TidemarkProcesses} runs the application's main class in a JVM for each node.
  */
 @NullMarked
 package io.tidemark.testkit;

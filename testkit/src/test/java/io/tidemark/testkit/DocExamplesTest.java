@@ -28,12 +28,15 @@ class DocExamplesTest {
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/transactions.md, TransactionsExamplesTest, 3",
     "how-to/state-machines.md, ../../../../../../../recipes/src/test/java/io/tidemark/recipes/StateMachinesExamplesTest, 10",
-    "how-to/testing.md, TestingExampleTest, 1"
+    "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest, 3"
   })
   void every_example_of_a_page_is_in_a_test(String page, String test, int least)
       throws IOException {
-    String source =
-        lines(Files.readString(Path.of("src/test/java/io/tidemark/testkit", test + ".java")));
+    StringBuilder all = new StringBuilder();
+    for (String name : test.split(" ")) {
+      all.append(Files.readString(Path.of("src/test/java/io/tidemark/testkit", name + ".java")));
+    }
+    String source = lines(all.toString());
     String text = Files.readString(Path.of("..", "docs", page));
 
     List<String> examples =

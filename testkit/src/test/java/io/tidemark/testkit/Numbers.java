@@ -16,12 +16,12 @@ import java.util.stream.IntStream;
 
 /** Numbers in their order, written to one partition and read back. */
 final class Numbers implements AutoCloseable {
-  private final TidemarkTestKit tidemark;
+  private final TestCluster tidemark;
   private final String topic;
   private final Producer<String, String> producer;
   private int next;
 
-  Numbers(TidemarkTestKit tidemark, String topic) {
+  Numbers(TestCluster tidemark, String topic) {
     this.tidemark = tidemark;
     this.topic = topic;
     this.producer =

@@ -2,7 +2,6 @@ package io.tidemark.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,10 +12,28 @@ class TestNodesTest {
   void a_port_in_the_settings_is_that_of_node_1_and_the_others_follow_it() {
     TestNodes nodes =
         new TestNodes(
-            Path.of("unused"), 3, ConfigFactory.parseString("tidemark.kafka.port = 9092"));
+            Path.of("unused"),
+            3,
+            NodeSettings.NONE.plus("tidemark.kafka.port = 9092"),
+            (id, system) -> {});
 
     assertEquals(
         List.of(9092, 9093, 9094),
         Stream.of(1, 2, 3).map(id -> nodes.config(id).getInt("tidemark.kafka.port")).toList());
+  }
+
+  @Test
+  void the_settings_of_a_node_override_those_for_all_and_its_ports_stay_as_they_are() {
+    NodeSettings settings =
+        NodeSettings.NONE
+            .plus(id -> id == 2 ? "shop.name = second, tidemark.ports.client = 7000" : "")
+            .plus("shop.name = any, tidemark.ports.client = 8001");
+    TestNodes nodes = new TestNodes(Path.of("unused"), 3, settings, (id, system) -> {});
+
+    assertEquals(
+        List.of("any", "second", "any"),
+        Stream.of(1, 2, 3).map(id -> nodes.config(id).getString("shop.name")).toList());
+    assertEquals(
+        List.of("127.0.0.1:8001", "127.0.0.1:7000", "127.0.0.1:8003"), nodes.clientAddresses());
   }
 }

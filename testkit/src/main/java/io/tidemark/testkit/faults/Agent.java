@@ -1,11 +1,15 @@
 package io.tidemark.testkit.faults;
 
+import io.tidemark.cluster.internal.Node;
 import java.io.FileInputStream;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.instrument.Instrumentation;
 import java.lang.instrument.UnmodifiableClassException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -20,6 +24,12 @@ import java.util.jar.Manifest;
 
 /** The Java agent in a node's process. It follows the file that {@link NodeFaults} writes. */
 public final class Agent {
+  /** The ID of the process with which this one ends. */
+  static final String PARENT = "parent";
+
+  /** The number of the latest request for a report. */
+  static final String QUESTION = "question";
+
   private static final String JAR = "agent.jar";
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -62,23 +72,73 @@ public final class Agent {
    */
   public static void premain(String file, Instrumentation jvm)
       throws ClassNotFoundException, UnmodifiableClassException {
-    Hooks.setFaults(file == null ? Map.of() : read(file));
+    Map<String, Long> first = file == null ? Map.of() : read(file);
+    Long parent = first.get(PARENT);
+    if (parent != null) {
+      startThread("faults-parent", () -> endWith(parent));
+    }
+    Hooks.setFaults(first);
     if (Hooks.isOn(Relay.ENABLED)) {
       Hooks.setRoute(Relay::route);
     }
     Interceptor.install(jvm);
     if (file != null) {
-      Thread follower = new Thread(() -> follow(file), "faults");
-      follower.setDaemon(true);
-      follower.start();
+      startThread("faults", () -> follow(file));
     }
   }
 
+  private static void startThread(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /**
+   * A dead process looks alive until somebody collects it, but its children get a new parent at
+   * once.
+   */
+  private static void endWith(long parent) {
+    ProcessHandle self = ProcessHandle.current();
+    while (self.parent().filter(it -> it.pid() == parent).isPresent()) {
+      LockSupport.parkNanos(10 * POLL_NANOS);
+    }
+    self.descendants().forEach(ProcessHandle::destroyForcibly);
+    Runtime.getRuntime().halt(1);
+  }
+
   private static void follow(String file) {
+    long answered = 0;
     while (true) {
       LockSupport.parkNanos(POLL_NANOS);
-      Hooks.setFaults(read(file));
+      Map<String, Long> faults = read(file);
+      Hooks.setFaults(faults);
+      long question = faults.getOrDefault(QUESTION, 0L);
+      if (question != answered) {
+        report(file, question);
+        answered = question;
+      }
     }
+  }
+
+  /** It uses no {@code FileChannel}, which a fault may block. */
+  private static void report(String file, long question) {
+    try (OutputStream out = new FileOutputStream(reportOf(file))) {
+      out.write((question + " " + isReady() + "\n").getBytes(StandardCharsets.US_ASCII));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  static String reportOf(String file) {
+    return file + ".report";
+  }
+
+  private static boolean isReady() {
+    return Hooks.node() instanceof Node node
+        && !node.system().whenTerminated().isCompleted()
+        && node.isReady()
+        && !node.awaitsVote()
+        && node.runsAllReplicas();
   }
 
   private static Map<String, Long> read(String file) {

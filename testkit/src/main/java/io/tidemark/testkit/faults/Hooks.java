@@ -30,6 +30,7 @@ public final class Hooks {
 
   private static volatile Map<String, Long> faults = Map.of();
   private static volatile UnaryOperator<SocketAddress> route;
+  private static volatile Object node;
 
   private Hooks() {}
 
@@ -39,6 +40,15 @@ public final class Hooks {
 
   public static void setRoute(UnaryOperator<SocketAddress> newRoute) {
     route = newRoute;
+  }
+
+  public static void setNode(Object started) {
+    node = started;
+  }
+
+  /** The node that this process has started last; null before the first. */
+  public static Object node() {
+    return node;
   }
 
   /** Flushes of files and directories since the process began. */

@@ -74,6 +74,14 @@ enum Interception {
     }
   },
 
+  NODE("io/tidemark/cluster/Tidemark", "<init>(") {
+    @Override
+    void atStart(MethodVisitor code) {
+      code.visitVarInsn(ALOAD, 1);
+      call(code, "setNode", "(Ljava/lang/Object;)V");
+    }
+  },
+
   MESSAGE("akka.actor.ActorCell".replace('.', '/'), "invoke(") {
     @Override
     void atStart(MethodVisitor code) {

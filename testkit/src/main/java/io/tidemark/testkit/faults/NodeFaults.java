@@ -8,7 +8,11 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The faults of one node's process. Start the process with {@link #jvmOptions}.
@@ -17,6 +21,8 @@ import java.util.TreeMap;
  * about 20 ms. A fault outlasts a restart of the process. Thread-safe.
  */
 public final class NodeFaults {
+  private static final Pattern REPORT = Pattern.compile("(\\d+) (true|false)\n");
+
   private final Path directory;
   private final Path file;
   private final Map<String, Long> faults = new TreeMap<>();
@@ -34,6 +40,35 @@ public final class NodeFaults {
   public NodeFaults withLinks() {
     begin(List.of(Relay.ENABLED), 1);
     return this;
+  }
+
+  /** Makes the process end when this one does. Call it before the process starts. */
+  public NodeFaults endingWithThisProcess() {
+    begin(List.of(Agent.PARENT), ProcessHandle.current().pid());
+    return this;
+  }
+
+  /**
+   * Asks the process whether its node is ready.
+   *
+   * @return gives the answer once there is one. The process has then applied all earlier faults
+   */
+  public synchronized Supplier<Optional<Boolean>> askIfReady() {
+    long question = faults.merge(Agent.QUESTION, 1L, Long::sum);
+    publish();
+    return () -> answerTo(question);
+  }
+
+  private Optional<Boolean> answerTo(long question) {
+    Path report = Path.of(Agent.reportOf(file.toString()));
+    try {
+      Matcher answer = REPORT.matcher(Files.exists(report) ? Files.readString(report) : "");
+      return answer.matches() && Long.parseLong(answer.group(1)) >= question
+          ? Optional.of(Boolean.parseBoolean(answer.group(2)))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public List<String> jvmOptions() {
@@ -89,7 +124,7 @@ public final class NodeFaults {
 
   /** Ends all faults of this process. */
   public synchronized void heal() {
-    faults.keySet().retainAll(List.of(Relay.ENABLED));
+    faults.keySet().retainAll(List.of(Relay.ENABLED, Agent.PARENT, Agent.QUESTION));
     publish();
   }
 

@@ -28,7 +28,7 @@ public final class NodeProcesses implements AutoCloseable {
    * How they are started.
    *
    * @param java the command up to the options of a single node, with the class path
-   * @param main the command line's class
+   * @param main the command line's class, or an application's
    * @param jvm the options of a node's JVM, by its id
    */
   public record Launch(List<String> java, Class<?> main, IntFunction<List<String>> jvm) {
@@ -46,6 +46,7 @@ public final class NodeProcesses implements AutoCloseable {
   /** Those that should run. */
   private final Map<Integer, Process> processes = new HashMap<>();
 
+  private final Map<Integer, Pause> pauses = new HashMap<>();
   private final List<String> arguments = new ArrayList<>();
   private String host = "127.0.0.1";
   private boolean http;
@@ -129,9 +130,36 @@ public final class NodeProcesses implements AutoCloseable {
   }
 
   /**
+   * Starts a node of the command line.
+   *
    * @throws IllegalStateException when all were closed meanwhile
    */
   public synchronized void start(int id) throws IOException {
+    List<String> node =
+        new ArrayList<>(
+            List.of(
+                "node",
+                "--id",
+                String.valueOf(id),
+                "--dir",
+                dataOf(id).toString(),
+                "--port",
+                String.valueOf(arteryPortOf(id)),
+                "--rack",
+                "rack-" + id,
+                "--parent",
+                String.valueOf(ProcessHandle.current().pid()),
+                "--seed"));
+    node.addAll(addresses());
+    node.addAll(arguments);
+    if (http) {
+      node.add("--http=" + ports.get(ports.size() - id));
+    }
+    start(id, node);
+  }
+
+  /** The same for any main class. */
+  public synchronized void start(int id, List<String> mainArguments) throws IOException {
     if (closed) {
       throw new IllegalStateException("node " + id + " is not started: all were ended");
     }
@@ -142,27 +170,8 @@ public final class NodeProcesses implements AutoCloseable {
       command.add("-D" + port.setting() + "=" + portOf(id, port));
     }
     command.addAll(launch.jvm().apply(id));
-    command.addAll(
-        List.of(
-            "-XX:+ExitOnOutOfMemoryError",
-            launch.main().getName(),
-            "node",
-            "--id",
-            String.valueOf(id),
-            "--dir",
-            dataOf(id).toString(),
-            "--port",
-            String.valueOf(arteryPortOf(id)),
-            "--rack",
-            "rack-" + id,
-            "--parent",
-            String.valueOf(ProcessHandle.current().pid()),
-            "--seed"));
-    command.addAll(addresses());
-    command.addAll(arguments);
-    if (http) {
-      command.add("--http=" + ports.get(ports.size() - id));
-    }
+    command.addAll(List.of("-XX:+ExitOnOutOfMemoryError", launch.main().getName()));
+    command.addAll(mainArguments);
     processes.put(
         id,
         new ProcessBuilder(command)
@@ -219,20 +228,22 @@ public final class NodeProcesses implements AutoCloseable {
     return process;
   }
 
-  /** SIGSTOP: the process stands still until {@link #resume}. */
-  public void pause(int id) throws IOException, InterruptedException {
-    signal(id, "STOP");
-  }
-
-  public void resume(int id) throws IOException, InterruptedException {
-    signal(id, "CONT");
-  }
-
-  private void signal(int id, String signal) throws IOException, InterruptedException {
+  /** SIGSTOP: the process stands still until {@link #resume}, or until this process ends. */
+  public synchronized void pause(int id) throws IOException {
     Process node = process(id);
-    Process kill = new ProcessBuilder("kill", "-" + signal, String.valueOf(node.pid())).start();
-    if (kill.waitFor() != 0 && node.isAlive()) {
-      throw new IllegalStateException("cannot send SIG%s to node %d".formatted(signal, id));
+    if (!isPaused(id)) {
+      pauses.put(id, new Pause(node));
+    }
+  }
+
+  public synchronized boolean isPaused(int id) {
+    return pauses.containsKey(id) && pauses.get(id).holds(process(id));
+  }
+
+  public synchronized void resume(int id) {
+    Pause pause = pauses.remove(id);
+    if (pause != null) {
+      pause.end();
     }
   }
 

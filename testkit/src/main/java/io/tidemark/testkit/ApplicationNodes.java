@@ -1,0 +1,265 @@
+package io.tidemark.testkit;
+
+import static java.util.Objects.requireNonNull;
+
+import akka.actor.Address;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.channel.Port;
+import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.settings.SettingNames;
+import io.tidemark.testkit.faults.NodeFaults;
+import io.tidemark.testkit.processes.NodeProcesses;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The processes of an application: their settings, their faults and their supervisor. Thread-safe.
+ */
+final class ApplicationNodes {
+  static final String HOST = "127.0.0.1";
+
+  private final Application application;
+  private final NodeSettings settings;
+  private final NodeProcesses processes;
+  private final List<Integer> ids;
+
+  /** By node, then in the order of {@link Application#ports}. */
+  private final List<Integer> ports;
+
+  private final List<NodeFaults> faults;
+  private final Map<Integer, NodeLog> logs = new HashMap<>();
+
+  /**
+   * The nodes whose process has lived through a cut, a pause or the loss of the majority. The
+   * split-brain resolver may end them, so they start again. Any other exit is a failure of the
+   * application.
+   */
+  private final Set<Integer> mayBeDowned = new HashSet<>();
+
+  ApplicationNodes(Path dir, int count, Application application, NodeSettings settings) {
+    this.application = application;
+    this.settings = settings;
+    this.ids = IntStream.rangeClosed(1, count).boxed().toList();
+    this.processes =
+        new NodeProcesses(
+            dir,
+            count,
+            new NodeProcesses.Launch(application.java(), application.main(), this::optionsOf));
+    this.ports =
+        Stream.generate(() -> FreePorts.find(1).get(0))
+            .filter(port -> !processes.uses(port))
+            .distinct()
+            .limit((long) count * application.ports().size())
+            .toList();
+    this.faults =
+        ids.stream()
+            .map(id -> new NodeFaults(processes.directoryOf(id).resolve("agent")))
+            .map(it -> it.withLinks().endingWithThisProcess())
+            .toList();
+  }
+
+  private List<String> optionsOf(int id) {
+    Map<String, Object> own = new HashMap<>();
+    own.put("tidemark.broker.id", id);
+    own.put("tidemark.storage.directory", processes.dataOf(id).toString());
+    own.put("tidemark.controller.voters", processes.addresses());
+    own.put("akka.remote.artery.canonical.hostname", HOST);
+    own.put("akka.remote.artery.canonical.port", processes.arteryPortOf(id));
+    application.ports().forEach(setting -> own.put(setting, port(id, setting)));
+    if (application.seedSystem() != null) {
+      own.put(
+          "akka.cluster.seed-nodes",
+          ids.stream()
+              .map(
+                  it ->
+                      new Address(
+                              "akka", application.seedSystem(), HOST, processes.arteryPortOf(it))
+                          .toString())
+              .toList());
+    }
+    Config given =
+        settings
+            .of(id)
+            .withFallback(ConfigFactory.parseMap(Map.of("tidemark.broker.rack", "rack-" + id)))
+            .resolve();
+    for (String setting :
+        Stream.concat(own.keySet().stream(), Stream.of(Port.values()).map(Port::setting))
+            .toList()) {
+      if (given.hasPath(setting)) {
+        throw new IllegalArgumentException(
+            "The test kit sets " + setting + " for each node; remove it from withSettings");
+      }
+    }
+    // The node takes an unknown system property for somebody else's, and would hide a typing error.
+    SettingNames.check(given);
+    List<String> options = new ArrayList<>(faults(id).jvmOptions());
+    options.addAll(Application.properties(ConfigFactory.parseMap(own).withFallback(given)));
+    options.addAll(application.jvmOptions());
+    return options;
+  }
+
+  int port(int id, String setting) {
+    int index = application.ports().indexOf(setting);
+    if (index < 0) {
+      throw new IllegalArgumentException(
+          "%s has no port; add withPort(\"%s\"). These have one: %s"
+              .formatted(setting, setting, application.ports()));
+    }
+    return ports.get((id - 1) * application.ports().size() + index);
+  }
+
+  List<Integer> applicationPortsOf(int id) {
+    return application.ports().stream().map(setting -> port(id, setting)).toList();
+  }
+
+  List<Integer> ids() {
+    return ids;
+  }
+
+  List<String> clientAddresses() {
+    return processes.clientAddresses();
+  }
+
+  NodeFaults faults(int id) {
+    return faults.get(id - 1);
+  }
+
+  synchronized NodeLog log(int id) {
+    return requireNonNull(logs.get(id));
+  }
+
+  /** Starts it unless it runs. */
+  synchronized void start(int id) {
+    if (isAlive(id)) {
+      return;
+    }
+    mayBeDowned.remove(id);
+    logs.put(id, NodeLog.atEndOf(processes.logOf(id)));
+    try {
+      processes.start(id, application.arguments().apply(id));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start node " + id, e);
+    }
+    // Not in the common pool: it reports the exits for which a holder of this lock may wait.
+    processes
+        .process(id)
+        .onExit()
+        .thenRunAsync(this::supervise, task -> new Thread(task, "tidemark-supervisor").start());
+  }
+
+  private synchronized void supervise() {
+    List.copyOf(mayBeDowned).stream().filter(this::hasExited).forEach(this::start);
+  }
+
+  private boolean isAlive(int id) {
+    return processes.process(id) != null && processes.process(id).isAlive();
+  }
+
+  private boolean hasExited(int id) {
+    return processes.process(id) != null && !processes.process(id).isAlive();
+  }
+
+  /** Whether the process runs, and is not paused. */
+  synchronized boolean canAnswer(int id) {
+    return isAlive(id) && !processes.isPaused(id);
+  }
+
+  /** Throws if a process has exited without a reason. */
+  synchronized void check() {
+    for (int id : ids) {
+      if (hasExited(id) && !mayBeDowned.contains(id)) {
+        throw new IllegalStateException(
+            "Node %d has exited with code %d. See %s"
+                .formatted(id, processes.process(id).exitValue(), log(id)));
+      }
+    }
+  }
+
+  /** Throws if the test has ended the node. */
+  synchronized Process process(int id) {
+    Process process = processes.process(id);
+    if (process == null) {
+      throw new IllegalStateException("Node " + id + " does not run; call restart first");
+    }
+    return process;
+  }
+
+  synchronized void kill(int id) {
+    List<ProcessHandle> children = process(id).descendants().toList();
+    try {
+      processes.kill(id);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      children.forEach(ProcessHandle::destroyForcibly);
+    }
+    if (2 * ids.stream().filter(this::isAlive).count() <= ids.size()) {
+      expectDowning();
+    }
+  }
+
+  synchronized void stop(int id) {
+    List<ProcessHandle> children = process(id).descendants().toList();
+    processes.resume(id);
+    Process process = processes.beginStop(id);
+    process
+        .onExit()
+        .completeOnTimeout(process, Waiting.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .join();
+    boolean hangs = process.isAlive();
+    process.destroyForcibly().onExit().join();
+    children.forEach(ProcessHandle::destroyForcibly);
+    if (hangs) {
+      throw new IllegalStateException(
+          "Node %d did not end within %d s after SIGTERM, and was killed. See %s"
+              .formatted(id, Waiting.TIMEOUT.toSeconds(), log(id)));
+    }
+  }
+
+  synchronized void pause(int id) {
+    process(id);
+    expectDowning();
+    try {
+      processes.pause(id);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot pause node " + id + "; a pause needs sh", e);
+    }
+  }
+
+  synchronized void resume(int id) {
+    processes.resume(id);
+  }
+
+  synchronized void cut(int one, int other) {
+    expectDowning();
+    faults(one).cutLink(portsOf(one), faults(other), portsOf(other));
+    faults(other).cutLink(portsOf(other), faults(one), portsOf(one));
+  }
+
+  private void expectDowning() {
+    ids.stream().filter(this::isAlive).forEach(mayBeDowned::add);
+  }
+
+  private List<Integer> portsOf(int id) {
+    return Stream.concat(processes.portsOf(id).stream(), applicationPortsOf(id).stream()).toList();
+  }
+
+  /** Kills the processes, and deletes their data. Their logs stay. */
+  synchronized void close() {
+    ids.stream().filter(this::isAlive).forEach(this::kill);
+    mayBeDowned.clear();
+    processes.discard();
+    ids.forEach(id -> TestDirectory.delete(processes.dataOf(id)));
+  }
+}

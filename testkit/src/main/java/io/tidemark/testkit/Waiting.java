@@ -1,0 +1,43 @@
+package io.tidemark.testkit;
+
+import java.time.Duration;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Waits for a condition. */
+final class Waiting {
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private static final Duration PAUSE = Duration.ofMillis(20);
+
+  private Waiting() {}
+
+  /**
+   * Asks again until the answer meets the condition, and returns that answer.
+   *
+   * @throws IllegalStateException after {@link #TIMEOUT}
+   */
+  static <T> T until(String what, Supplier<T> ask, Predicate<T> condition) {
+    return until(what, TIMEOUT, ask, condition);
+  }
+
+  static <T> T until(String what, Duration timeout, Supplier<T> ask, Predicate<T> condition) {
+    long start = System.nanoTime();
+    while (true) {
+      T found = ask.get();
+      if (condition.test(found)) {
+        return found;
+      }
+      if (System.nanoTime() - start > timeout.toNanos()) {
+        throw new IllegalStateException(
+            "Waited %d s for %s. Last seen: %s".formatted(timeout.toSeconds(), what, found));
+      }
+      try {
+        Thread.sleep(PAUSE.toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IllegalStateException("Interrupted while waiting for " + what, e);
+      }
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.tidemark.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ApplicationTest {
+  @Test
+  void settings_become_system_properties_also_lists_and_their_objects() {
+    assertEquals(
+        List.of("-Da.0=x y", "-Da.1.b.c=2", "-Dd=5 s", "-De./f=5 s"),
+        Application.properties(
+            ConfigFactory.parseString("a = [x y, {b.c = 2}], d = 5 s, e.\"/f\" = ${d}")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "shop.nodes = [], cannot be a system property",
+    "shop.\"a.b\" = 1, cannot be a system property",
+    "tidemark.broker.id = 7, The test kit sets tidemark.broker.id",
+    "tidemark.ports.client = 7000, The test kit sets tidemark.ports.client",
+    "tidemark.replication.nonsense = 1, is not a setting"
+  })
+  void a_setting_that_would_have_no_effect_is_rejected(String setting, String expected) {
+    TidemarkProcesses nodes = TidemarkProcesses.singleNode(Counter.class).withSettings(setting);
+
+    String error = assertThrows(IllegalArgumentException.class, nodes::start).getMessage();
+
+    assertTrue(error.contains(expected), error);
+  }
+
+  @Test
+  void a_class_without_main_is_rejected() {
+    assertThrows(IllegalArgumentException.class, () -> TidemarkProcesses.threeNodes(String.class));
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.testkit;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When processes end and start again. The applications here start no node, which saves time. */
+@Tag("long")
+class ProcessLifeTest {
+  @TempDir private Path dir;
+
+  @Test
+  void no_process_outlives_a_killed_test_not_even_a_paused_one_or_its_child() throws Exception {
+    List<String> command = new ArrayList<>(Application.of(Doomed.class).java());
+    command.addAll(List.of(Doomed.class.getName(), dir.toString()));
+    Process test = new ProcessBuilder(command).redirectErrorStream(true).start();
+    List<ProcessHandle> all = new ArrayList<>();
+    try {
+      assertTrue(test.inputReader().lines().peek(System.out::println).anyMatch("paused"::equals));
+      all.addAll(test.descendants().toList());
+      assertEquals(5, all.size(), "two nodes, their children, and the shell of the pause");
+
+      test.destroyForcibly();
+
+      await().atMost(Waiting.TIMEOUT).until(() -> all.stream().allMatch(ProcessLifeTest::hasEnded));
+    } finally {
+      test.destroyForcibly();
+      all.forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+
+  /** In a container, nobody may collect a dead process. It has no command then. */
+  private static boolean hasEnded(ProcessHandle process) {
+    return !process.isAlive() || process.info().command().isEmpty();
+  }
+
+  @Test
+  void an_exit_fails_the_start_with_the_code_and_the_log() {
+    TidemarkProcesses nodes = TidemarkProcesses.singleNode(Failing.class).withSeedNodes("shop");
+
+    String error = assertThrows(IllegalStateException.class, nodes::start).getMessage();
+
+    assertTrue(error.contains("Node 1 has exited with code 3"), error);
+    assertTrue(error.contains("://shop@127.0.0.1:"), error);
+  }
+
+  @Test
+  void a_node_that_exits_after_a_pause_starts_again_and_a_stopped_one_does_not() throws Exception {
+    ApplicationNodes nodes = startIdle(dir, 1);
+    try {
+      Process first = nodes.process(1);
+      nodes.pause(1);
+      first.descendants().forEach(ProcessHandle::destroyForcibly);
+      first.destroyForcibly();
+      await().atMost(Waiting.TIMEOUT).until(() -> nodes.process(1) != first);
+      awaitIdle(nodes, 1);
+      nodes.check();
+      Process second = nodes.process(1);
+      ProcessHandle child = second.children().findAny().orElseThrow();
+
+      nodes.pause(1);
+      nodes.stop(1);
+
+      assertEquals(128 + 15, second.exitValue());
+      await().atMost(Waiting.TIMEOUT).until(() -> hasEnded(child));
+      assertThrows(IllegalStateException.class, () -> nodes.process(1));
+      Files.createDirectories(dir.resolve("node-1/data/logs"));
+    } finally {
+      nodes.close();
+    }
+    assertFalse(Files.exists(dir.resolve("node-1/data")));
+  }
+
+  private static ApplicationNodes startIdle(Path dir, int count) {
+    ApplicationNodes nodes =
+        new ApplicationNodes(dir, count, Application.of(Idle.class), NodeSettings.NONE);
+    nodes.ids().forEach(nodes::start);
+    nodes.ids().forEach(id -> awaitIdle(nodes, id));
+    return nodes;
+  }
+
+  private static void awaitIdle(ApplicationNodes nodes, int id) {
+    Waiting.until(
+        "the start", () -> nodes.log(id), log -> log.text().lines().anyMatch("idle"::equals));
+  }
+
+  /** A test that never cleans up. */
+  static final class Doomed {
+    public static void main(String[] args) {
+      startIdle(Path.of(args[0]), 2).pause(1);
+      System.out.println("paused");
+      while (true) {
+        LockSupport.park();
+      }
+    }
+  }
+
+  static final class Idle {
+    public static void main(String[] args) throws IOException {
+      new ProcessBuilder("sleep", "600").start();
+      System.out.println("idle");
+      while (true) {
+        LockSupport.park();
+      }
+    }
+  }
+
+  static final class Failing {
+    public static void main(String[] args) {
+      System.out.println("Cannot join " + System.getProperty("akka.cluster.seed-nodes.0"));
+      System.exit(3);
+    }
+  }
+}
