@@ -302,6 +302,7 @@ final class Demo {
         case NONE -> killed.complete(-1);
         case ALL -> {
           progress.report("killing all nodes");
+          ledger.killing(System.nanoTime());
           nodes.killAll();
           nodes.startAll();
           killed.complete(0);
@@ -309,6 +310,7 @@ final class Demo {
         default -> {
           int victim = victim();
           progress.report("killing node " + victim);
+          ledger.killing(System.nanoTime());
           nodes.kill(victim);
           killed.complete(victim);
         }

@@ -16,6 +16,8 @@ final class DemoLedger {
   private long failed;
   private long firstSendAt;
   private long lastAckAt;
+  private boolean killed;
+  private long killedAt;
   private long longestStallNanos;
   private long longestStallAt;
   private int longestStallPartition;
@@ -58,6 +60,14 @@ final class DemoLedger {
     failed++;
     firstFailure = firstFailure == null ? reason : firstFailure;
     settled(record, now);
+  }
+
+  /** From now on, only the time after the kill counts as a stall: a cold start stalls, too. */
+  synchronized void killing(long now) {
+    killed = true;
+    killedAt = now;
+    longestStallNanos = 0;
+    Arrays.fill(progressAt, now);
   }
 
   private void settled(int record, long now) {
@@ -120,8 +130,14 @@ final class DemoLedger {
 
   /** Which partition that was, and when it began. */
   synchronized String longestStall() {
-    return "partition %d, %,d ms after the first record"
-        .formatted(longestStallPartition, (longestStallAt - firstSendAt) / 1_000_000);
+    if (longestStallNanos == 0) {
+      return "no record waited";
+    }
+    return "partition %d, from %,d ms after the %s"
+        .formatted(
+            longestStallPartition,
+            Math.max(0, longestStallAt - (killed ? killedAt : firstSendAt)) / 1_000_000,
+            killed ? "kill" : "first record");
   }
 
   synchronized long recordsPerSecond() {

@@ -30,7 +30,7 @@ record DemoResult(
    *
    * @param killedBroker −1 for none, 0 for all
    * @param failoverMs the longest time in which a partition had records waiting and acknowledged
-   *     none
+   *     none; with a kill, only the time after it counts
    */
   @JsonPropertyOrder({
     "nodes",
@@ -88,6 +88,12 @@ record DemoResult(
           "%-10d %-22s %-22s %s%n",
           i, leader(before.get(i)), leader(after.get(i)), after.get(i).isr());
     }
+    out.println();
+    out.println("leader@epoch  the node that accepts writes, before the kill and at the end;");
+    out.println("              the epoch rises with each change of the leader");
+    out.println("in sync       the nodes that have all acknowledged records at the end");
+    out.println(
+        "stall         a time in which a partition acknowledged none of its waiting records");
     out.println();
     out.printf(
         "records     %,d sent, %,d acknowledged, %,d rejected, %,d/s%n",

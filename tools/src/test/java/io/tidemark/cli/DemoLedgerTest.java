@@ -74,7 +74,21 @@ class DemoLedgerTest {
     ledger.acknowledged(2, 1_010 * MILLI);
 
     assertEquals(30, ledger.longestStallMillis());
-    assertEquals("partition 1, 1,000 ms after the first record", ledger.longestStall());
+    assertEquals("partition 1, from 1,000 ms after the first record", ledger.longestStall());
+  }
+
+  @Test
+  void after_a_kill_the_longest_stall_is_that_of_the_kill_and_not_of_the_start() {
+    ledger.sending(bytes(0), 0);
+    ledger.sending(bytes(1), 0);
+    ledger.acknowledged(0, 900 * MILLI);
+    ledger.killing(1_000 * MILLI);
+    assertEquals("no record waited", ledger.longestStall());
+
+    ledger.acknowledged(1, 1_200 * MILLI);
+
+    assertEquals(200, ledger.longestStallMillis());
+    assertEquals("partition 1, from 0 ms after the kill", ledger.longestStall());
   }
 
   @Test
