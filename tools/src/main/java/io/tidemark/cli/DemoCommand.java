@@ -33,7 +33,8 @@ final class DemoCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "FILE",
-      description = "Files whose lines are the records (default: the project's own sources).")
+      description =
+          "Files whose lines are the records (default: Tidemark's sources or documentation).")
   private List<Path> files = new ArrayList<>();
 
   @Option(names = "--nodes", description = "How many nodes, 3 to 9 (default: ${DEFAULT-VALUE}).")

@@ -12,16 +12,20 @@ final class DemoFiles {
 
   private DemoFiles() {}
 
-  /** The sources beside the command, none when it was moved away from them. */
+  /** The sources beside the command; in the archive of a release, its documentation. */
   static List<Path> ownSources() throws IOException {
     String home = System.getProperty("tidemark.home");
     if (home == null) {
       return List.of();
     }
-    try (Stream<Path> all = Files.walk(Path.of(home))) {
+    return sourcesIn(Path.of(home));
+  }
+
+  static List<Path> sourcesIn(Path home) throws IOException {
+    try (Stream<Path> all = Files.walk(home)) {
       return all.filter(Files::isRegularFile)
           .filter(file -> SOURCES.stream().anyMatch(end -> file.toString().endsWith(end)))
-          .filter(file -> !(file + "/").contains("/target/"))
+          .filter(file -> !("/" + home.relativize(file)).contains("/target/"))
           .sorted()
           .toList();
     }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
     versionProvider = Version.class,
     description = "A replicated, partitioned, durable log that lives inside an Akka application.",
     footer =
-        "%nbin/tidemark simulate --help: whole clusters in virtual time, with all their faults."
+        "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
             + "%nbin/tidemark kafka-topics --help: one of Apache Kafka's own tools.",
     subcommands = {
       NodeCommand.class,
@@ -20,6 +20,7 @@ import picocli.CommandLine.Command;
       DemoCommand.class,
       LogCommand.class,
       QuorumCommand.class,
+      CompletionCommand.class,
       CommandLine.HelpCommand.class
     })
 public final class Main implements Runnable {
