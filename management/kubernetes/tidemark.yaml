@@ -8,6 +8,7 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: tidemark}
   ports:
+    - {name: client, port: 25530}
     - {name: management, port: 8558}
 ---
 apiVersion: apps/v1
@@ -35,6 +36,12 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: {app: tidemark}
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          # A cluster without zones must run the pods, too.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: tidemark}
       containers:
         - name: tidemark
           image: tidemark:local
@@ -42,9 +49,16 @@ spec:
             - name: INDEX
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            # From version 1.35 on, Kubernetes copies this label from the machine to the pod.
+            - name: ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
+            # The other half of the memory is for network buffers and the page cache.
+            # A JVM whose heap is full ends, so that the other nodes take over at once.
             - name: JDK_JAVA_OPTIONS
               value: >-
-                -Xmx1g
+                -XX:MaxRAMPercentage=50
+                -XX:+ExitOnOutOfMemoryError
                 -Dtidemark.management.principal=operator
                 -Dakka.management.http.bind-hostname=0.0.0.0
           args:
@@ -53,6 +67,8 @@ spec:
             - --dir=/data/node
             - --host=tidemark-$(INDEX).tidemark
             - --port=25520
+            - --client-port=25530
+            - --rack=$(ZONE)
             - --http=8558
             # Only the network policy below protects the ports.
             - --insecure
@@ -61,6 +77,7 @@ spec:
             - tidemark-1.tidemark:25520
             - tidemark-2.tidemark:25520
           ports:
+            - {name: client, containerPort: 25530}
             - {name: management, containerPort: 8558}
           # Recovery after a crash can take minutes.
           startupProbe:
@@ -76,6 +93,7 @@ spec:
             periodSeconds: 2
           resources:
             requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
           volumeMounts:
             - {name: data, mountPath: /data}
   volumeClaimTemplates:
@@ -107,6 +125,11 @@ spec:
     - from:
         - podSelector:
             matchLabels: {app: tidemark}
+    - from:
+        - podSelector:
+            matchLabels: {tidemark-client: "true"}
+      ports:
+        - port: 25530
     - from:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: monitoring}
