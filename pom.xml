@@ -5,7 +5,8 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tidemark</groupId>
   <artifactId>tidemark</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <!-- .mvn/maven.config has the version. -->
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Tidemark</name>
   <description>A replicated, partitioned, durable log that lives inside an Akka application</description>
@@ -33,11 +34,6 @@
     <module>management</module>
     <module>benchmarks</module>
     <module>system-tests</module>
-    <module>examples/event-sourced</module>
-    <module>examples/seats</module>
-    <module>examples/orders</module>
-    <module>examples/projection</module>
-    <module>examples/shopping-cart</module>
   </modules>
 
   <properties>
@@ -523,6 +519,26 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- The POM that applications get: with all versions, and without the parent and the tests' libraries. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.7.3</version>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <flattenMode>ossrh</flattenMode>
+              <updatePomFile>true</updatePomFile>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <flattenedPomFilename>published.pom</flattenedPomFilename>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
         <version>3.1.2</version>
@@ -545,6 +561,11 @@
         <version>2.43.0</version>
         <configuration>
           <java>
+            <includes>
+              <include>src/main/java/**/*.java</include>
+              <include>src/test/java/**/*.java</include>
+              <include>examples/*/src/**/*.java</include>
+            </includes>
             <googleJavaFormat>
               <version>1.28.0</version>
             </googleJavaFormat>
@@ -565,15 +586,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <!-- Projects as users write them, without this parent: Maven chooses their versions differently. -->
-      <id>applications</id>
-      <modules>
-        <module>examples/spring-boot</module>
-        <module>system-tests/applications/dashboard</module>
-        <module>system-tests/applications/projection</module>
-      </modules>
-    </profile>
     <profile>
       <!-- -Dexample=seats adds one example to the build, so that it needs no installed modules. -->
       <id>example</id>

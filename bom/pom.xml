@@ -6,9 +6,10 @@
   <!-- No parent: an application would import its versions of Logback, JUnit and others, too. -->
   <groupId>io.tidemark</groupId>
   <artifactId>tidemark-bom</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
-  <description>The versions of Tidemark's modules, and of the modules of Akka that fit them</description>
+  <name>Tidemark BOM</name>
+  <description>The versions of Tidemark's modules, and of the modules of Akka and Jackson that fit them</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -80,8 +81,46 @@
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-serialization-jackson_2.13</artifactId>
+        <version>2.8.5</version>
+        <exclusions>
+          <!-- Older copies of the classes in at.yawk.lz4, with a known weakness. -->
+          <exclusion>
+            <groupId>org.lz4</groupId>
+            <artifactId>lz4-java</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <!-- akka -->
+      <!-- Akka Management asks for a version with a known weakness. -->
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http_2.13</artifactId>
+        <version>10.5.3</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http-core_2.13</artifactId>
+        <version>10.5.3</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http-spray-json_2.13</artifactId>
+        <version>10.5.3</version>
+      </dependency>
+      <!-- /akka -->
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-bom_2.13</artifactId>
         <version>2.8.5</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <!-- Akka's serializer starts only if all modules of Jackson have the same version. -->
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>2.23.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -107,5 +146,27 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <plugin>
+        <!-- Writes the version into the POM that applications get. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.7.3</version>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <flattenMode>bom</flattenMode>
+              <updatePomFile>true</updatePomFile>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <flattenedPomFilename>published.pom</flattenedPomFilename>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 </project>

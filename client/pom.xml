@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-client</artifactId>
+  <name>Tidemark client</name>
   <description>Producers, consumers, transactions and administration</description>
 
   <properties>

@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-cluster-config</artifactId>
+  <name>Tidemark node</name>
   <description>Nodes in an application: the Tidemark extension, sharding and settings</description>
 
   <properties>

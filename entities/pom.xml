@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-entities</artifactId>
+  <name>Tidemark entities</name>
   <description>Akka Persistence on Tidemark's replicated log, and fail-over of sharded entities and cluster singletons</description>
 
   <properties>

@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-kafka-protocol</artifactId>
+  <name>Tidemark Kafka protocol</name>
   <description>A port for Kafka's clients</description>
 
   <properties>

@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-management</artifactId>
+  <name>Tidemark management</name>
   <description>Metrics, health checks, a dashboard and tracing</description>
 
   <properties>

@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-persistence</artifactId>
+  <name>Tidemark persistence</name>
   <description>The disk: record batches, the event-sourced log and the Akka Persistence plugin</description>
 
   <properties>

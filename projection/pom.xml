@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-projection</artifactId>
+  <name>Tidemark projection</name>
   <description>Tidemark's partitions as a source of Akka Projections</description>
 
   <properties>

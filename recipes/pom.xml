@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-recipes</artifactId>
+  <name>Tidemark recipes</name>
   <description>A map, locks, leader election, scheduled jobs and a lease, built on replicated state machines</description>
 
   <properties>

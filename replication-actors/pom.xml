@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-replication-actors</artifactId>
+  <name>Tidemark replication</name>
   <description>The server: partition replicas, the controller quorum and coordinators</description>
 
   <properties>

@@ -6,9 +6,10 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>tidemark-testkit</artifactId>
+  <name>Tidemark test kit</name>
   <description>Clusters for the tests of applications, in one JVM or as processes</description>
 
   <properties>

@@ -64,7 +64,7 @@ public final class PekkoEdition {
               "(akka-projection-\\w+_2\\.13</artifactId>\\s*<version>)[\\d.]+",
               "$1" + PROJECTION_VERSION),
           new Rule(
-              "(akka-bom_2\\.13</artifactId>\\s*<version>)[\\d.]+",
+              "(akka-(?:bom|serialization-jackson)_2\\.13</artifactId>\\s*<version>)[\\d.]+",
               "$1" + PROPERTIES.get("akka.version")),
           new Rule(
               "(akka-management_2\\.13(:|</artifactId>\\s*<version>))[\\d.]+",

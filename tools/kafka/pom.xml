@@ -29,7 +29,44 @@
 
   <profiles>
     <profile>
+      <!-- A release ships these jars, so none of them may have a known weakness. -->
       <id>tools</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency>
+            <groupId>com.fasterxml.jackson</groupId>
+            <artifactId>jackson-bom</artifactId>
+            <version>2.23.1</version>
+            <type>pom</type>
+            <scope>import</scope>
+          </dependency>
+          <dependency>
+            <groupId>at.yawk.lz4</groupId>
+            <artifactId>lz4-java</artifactId>
+            <version>1.15.0</version>
+          </dependency>
+          <dependency>
+            <groupId>org.xerial.snappy</groupId>
+            <artifactId>snappy-java</artifactId>
+            <version>1.1.10.12</version>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.5.0</version>
+            <configuration>
+              <rules>
+                <externalRules>
+                  <location>${project.basedir}/../../.ci/safe-versions.xml</location>
+                </externalRules>
+              </rules>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- For tests: also the broker, Connect and Streams. -->

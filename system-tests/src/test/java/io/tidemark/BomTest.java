@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The BOM has no parent, so it repeats what the main POM says. */
 class BomTest {
@@ -29,12 +31,16 @@ class BomTest {
     assertEquals(modules, find("bom/pom.xml", "<artifactId>tidemark-([\\w-]+)<"));
   }
 
-  @Test
-  void the_bom_has_the_versions_of_the_main_pom() throws IOException {
+  @ParameterizedTest
+  @CsvSource({
+    "akka.version, akka-(?:bom|serialization-jackson)_2.13",
+    "akka.http.version, akka-http[a-z-]*_2.13",
+    "jackson.version, jackson-bom"
+  })
+  void the_bom_has_the_versions_of_the_main_pom(String property, String artifacts)
+      throws IOException {
     assertEquals(
-        find("pom.xml", "<akka\\.version>([^<]+)"),
-        find("bom/pom.xml", "akka-bom_2.13</artifactId>\\s*<version>([^<]+)"));
-    assertEquals(
-        find("pom.xml", "(?m)^  <version>([^<]+)"), find("bom/pom.xml", "(?m)^  <version>([^<]+)"));
+        find("pom.xml", "<" + property + ">([^<]+)"),
+        find("bom/pom.xml", artifacts + "</artifactId>\\s*<version>([^<]+)"));
   }
 }

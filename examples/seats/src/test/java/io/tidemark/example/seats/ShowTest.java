@@ -11,7 +11,6 @@ import io.tidemark.machine.Command;
 import io.tidemark.testkit.MachineTestKit;
 import java.time.Duration;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ShowTest {
@@ -34,7 +33,6 @@ class ShowTest {
   }
 
   @Test
-  @Tag("long")
   void after_the_kill_only_the_paid_seats_stay_taken() throws Exception {
     SeatsExample.Result result = SeatsExample.run();
 

@@ -3,10 +3,8 @@ package io.tidemark.example.cart;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
 class CartExampleTest {
   @Test
   void no_cart_loses_an_item_in_a_kill_and_each_order_is_published_once() throws Exception {
