@@ -27,10 +27,12 @@ class ArchitectureTest {
       List.of(
           "replication",
           "metadata",
+          "cut",
           "replica",
           "quorum",
           "controller",
           "coordinator",
+          "backup",
           "broker",
           "lease");
 

@@ -37,8 +37,8 @@ class DispatchTest {
       List.of(
           new Exemption(
               "ActiveController ControllerRequest",
-              "refused: QuorumRequests gives them to the quorum",
-              "AddVoter DescribeQuorum RemoveVoter ResignController"),
+              "refused: QuorumRequests gives them to the quorum, or to the backups",
+              "RunBackupTask AddVoter DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
               "BrokerNode BrokerEffect",
               "DiskWork does the others",
@@ -58,7 +58,7 @@ class DispatchTest {
               "ControllerReplica ReplicaEffect",
               "refused: a quorum does not want them",
               "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
-                  + " ProposeIsr Verify WalkAndAnswer"),
+                  + " ReadBackup ProposeIsr Verify WalkAndAnswer"),
           new Exemption(
               "DirectoryGate Verdict",
               "ControllerReplica does the first; the second needs nothing",
@@ -86,7 +86,7 @@ class DispatchTest {
           new Exemption(
               "LeaderRole ReplicaRequest",
               "refused with INVALID_REQUEST",
-              "CompactRequest"
+              "BackupRequest CompactRequest"
                   + " DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
                   + " ListOffsetsRequest ProduceRequest ReadStreamRequest WriteMarkerRequest"),
           new Exemption(
@@ -112,7 +112,7 @@ class DispatchTest {
           new Exemption(
               "ModelNode ReplicaRequest",
               "refused: only its network or nobody sends them",
-              "CompactRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest"
+              "BackupRequest CompactRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest"
                   + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"),
           new Exemption(
               "PartitionLeaderCore ReplicaRequest",
@@ -125,7 +125,7 @@ class DispatchTest {
           new Exemption(
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",
-              "Accepted CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
+              "Accepted BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
                   + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"),
           new Exemption(
               "QuorumRequests ControllerRequest",
@@ -134,7 +134,7 @@ class DispatchTest {
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
-                  + " ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
+                  + " DescribeBackups FinishRestore ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
           new Exemption(
               "QuorumTransport QuorumEffect",
               "ControllerReplica does the others",
@@ -149,13 +149,14 @@ class DispatchTest {
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
-              "Accepted CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
+              "Accepted BackupResponse CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
                   + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse SessionResponse"),
           new Exemption(
               "ReplicaCore ReplicaRequest",
               "the leader gets the others, and all other roles refuse them",
-              "DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
+              "BackupRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
                   + " ListOffsetsRequest OffsetsForLeaderEpochRequest ProduceRequest WriteMarkerRequest"),
+          new Exemption("ReplicaCore Role", "it compares the idle roles by identity", "Idle"),
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",

@@ -60,6 +60,14 @@ public final class TidemarkMetrics implements MeterBinder {
         it -> it.isController() ? 1 : 0);
     gauge(
         registry,
+        "backup.age.seconds",
+        "Age of the last complete backup; NaN while backups are off",
+        it -> {
+          long ageMs = it.broker().image().backups().status().ageMs(System.currentTimeMillis());
+          return ageMs < 0 ? Double.NaN : ageMs / 1_000.0;
+        });
+    gauge(
+        registry,
         "voter.waiting",
         "1 while this node is meant to vote, but cannot",
         it -> it.awaitsVote() ? 1 : 0);

@@ -5,6 +5,7 @@ package io.tidemark.common;
  *
  * @param step what it does or waits for, for people to read
  * @param done from 0 to {@code total}
- * @param total in partitions for a backup or a check, and in offsets for a restore; 0 while unknown
+ * @param total in partitions for a backup, in objects for a check, and in offsets for a restore; 0
+ *     while unknown
  */
 public record BackupProgress(String step, long done, long total) {}

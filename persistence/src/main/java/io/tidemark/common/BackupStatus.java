@@ -5,11 +5,14 @@ package io.tidemark.common;
  *
  * @param sinceMs when backups were switched on; 0 while they are off
  * @param lastCompleteMs the instant of the last complete backup; 0 for none
+ * @param overdueMs a higher age in ms means that backups have stopped
+ * @param holdMs how long the last complete backup has held all commits, in ms
  * @param problem why the last attempt has failed; empty when it has not
  */
-public record BackupStatus(long sinceMs, long lastCompleteMs, String problem) {
+public record BackupStatus(
+    long sinceMs, long lastCompleteMs, long overdueMs, long holdMs, String problem) {
 
-  public static final BackupStatus OFF = new BackupStatus(0, 0, "");
+  public static final BackupStatus OFF = new BackupStatus(0, 0, 0, 0, "");
 
   /** Returns whether continuous backup is switched on. */
   public boolean enabled() {
@@ -22,5 +25,10 @@ public record BackupStatus(long sinceMs, long lastCompleteMs, String problem) {
    */
   public long ageMs(long nowMs) {
     return enabled() ? Math.max(0, nowMs - (lastCompleteMs > 0 ? lastCompleteMs : sinceMs)) : -1;
+  }
+
+  /** Returns whether backups are on, and the last complete one is too old. */
+  public boolean overdue(long nowMs) {
+    return ageMs(nowMs) > overdueMs;
   }
 }

@@ -254,6 +254,12 @@ public final class RecordBatch {
     return withTime(attributes() | LOG_APPEND_TIME_BIT, timestamp);
   }
 
+  /** Returns a copy with another producer, and a new checksum. */
+  public RecordBatch withProducerId(long producerId) {
+    ByteBuffer copy = ByteBuffer.allocate(sizeInBytes()).put(bytes.duplicate()).flip();
+    return withChecksum(copy.putLong(PRODUCER_ID, producerId));
+  }
+
   /** Returns the batch with this largest timestamp, and only with flags that a producer may set. */
   RecordBatch withCreateTime(long maxTimestamp) {
     return withTime(attributes() & (COMPRESSION_MASK | TRANSACTIONAL_BIT), maxTimestamp);
@@ -266,6 +272,10 @@ public final class RecordBatch {
     }
     ByteBuffer copy = ByteBuffer.allocate(sizeInBytes()).put(bytes.duplicate()).flip();
     copy.putShort(ATTRIBUTES, (short) attributes).putLong(MAX_TIMESTAMP, maxTimestamp);
+    return withChecksum(copy);
+  }
+
+  private static RecordBatch withChecksum(ByteBuffer copy) {
     RecordBatch changed = new RecordBatch(copy);
     copy.putInt(CRC, changed.computedCrc());
     return changed;

@@ -1,6 +1,7 @@
 package io.tidemark.protocol;
 
 import io.tidemark.common.Acl;
+import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
 import java.util.List;
 import java.util.Map;
@@ -145,4 +146,17 @@ public sealed interface MetadataRecord {
 
   /** An operator has made this broker the only voter, because most voters were lost. */
   record QuorumRecovered(int brokerId) implements MetadataRecord {}
+
+  /** The new state of the continuous backup. */
+  record BackupsChanged(BackupStatus status) implements MetadataRecord {}
+
+  /** The new state of the restore. In the phase NONE, no topic counts as restored any more. */
+  record RestoreChanged(RestoreState restore) implements MetadataRecord {}
+
+  /**
+   * The topic comes from a backup.
+   *
+   * @param filling whether its replicas still read that backup
+   */
+  record TopicRestored(UUID topicId, boolean filling) implements MetadataRecord {}
 }

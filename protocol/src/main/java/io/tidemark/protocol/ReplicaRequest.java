@@ -20,6 +20,7 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
         ForwardedRequest,
         WriteMarkerRequest,
         CompactRequest,
+        BackupRequest,
         ReadStreamRequest,
         DescribeProducersRequest {
 

@@ -11,5 +11,6 @@ public sealed interface ReplicaResponse extends Response
         TransactionResponse,
         SessionResponse,
         CompactResponse,
+        BackupResponse,
         ReadStreamResponse,
         DescribeProducersResponse {}

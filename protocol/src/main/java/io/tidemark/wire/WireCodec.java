@@ -1,5 +1,7 @@
 package io.tidemark.wire;
 
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.BackupResponse;
 import io.tidemark.protocol.CborCodec;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.CompactResponse;
@@ -88,6 +90,9 @@ record WireCodec<T>(
           cbor('M', WriteMarkerRequest.class),
           of('K', CompactRequest.class, WireFormat::put, WireFormat::compactRequest),
           of('k', CompactResponse.class, WireFormat::put, WireFormat::compactResponse),
+          of('B', BackupRequest.class, WireFormat::put, WireFormat::backupRequest),
+          of('b', BackupResponse.class, WireFormat::put, WireFormat::backupResponse)
+              .with(BackupResponse::epochs, BackupResponse::withEpochs),
           cbor('R', DescribeProducersRequest.class),
           cbor('r', DescribeProducersResponse.class));
 

@@ -2,6 +2,8 @@ package io.tidemark.wire;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.Voter;
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.BackupResponse;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.CompactResponse;
 import io.tidemark.protocol.DeleteRecordsRequest;
@@ -343,6 +345,35 @@ final class WireFormat {
 
   static CompactResponse compactResponse(ByteBuffer in) {
     return new CompactResponse(error(in), text(in), in.getLong(), in.getLong(), leader(in));
+  }
+
+  static void put(ByteBuffer out, BackupRequest r) {
+    put(out, r.partition());
+    out.putInt(r.leaderEpoch()).put(r.kind().code()).putLong(r.value());
+  }
+
+  static BackupRequest backupRequest(ByteBuffer in) {
+    return new BackupRequest(
+        partition(in), in.getInt(), BackupRequest.Kind.of(in.get()), in.getLong());
+  }
+
+  static void put(ByteBuffer out, BackupResponse r) {
+    put(out, r.error());
+    put(out, r.message());
+    out.putLong(r.startOffset()).putLong(r.stableOffset()).putLong(r.highWatermark());
+    out.putLong(r.endOffset()).put((byte) (r.sealed() ? 1 : 0));
+  }
+
+  static BackupResponse backupResponse(ByteBuffer in) {
+    return new BackupResponse(
+        error(in),
+        text(in),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        in.get() != 0,
+        NOTHING);
   }
 
   static void put(ByteBuffer out, String text) {

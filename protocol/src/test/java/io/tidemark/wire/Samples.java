@@ -79,7 +79,7 @@ final class Samples {
         (Class<?>) (generic instanceof ParameterizedType of ? of.getRawType() : generic);
     if (type == int.class || type == Integer.class) {
       return number;
-    } else if (type == long.class) {
+    } else if (type == long.class || type == Long.class) {
       return (long) number;
     } else if (type == short.class) {
       return (short) number;

@@ -161,7 +161,7 @@ class WireSerializerTest {
   void fields_of_a_later_release_are_skipped(ReplicaMessage.Data message) {
     ByteBuffer today = ByteBuffer.wrap(serializer.toBinary(message));
     int tail = WireMessages.tailOf(message).remaining();
-    boolean endsInRecords = "fPsTtMRrwCc".contains(serializer.manifest(message));
+    boolean endsInRecords = "fPsTtMRrwCcb".contains(serializer.manifest(message));
     int end = today.limit() - (endsInRecords ? tail + Integer.BYTES : 0);
     int begin = fieldsIn(today, end);
     ByteBuffer later = ByteBuffer.allocate(today.limit() + 2);

@@ -6,6 +6,7 @@ import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.metadata.TopicConfig;
+import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
@@ -86,7 +87,7 @@ final class ReplicaViews {
   void changed(MetadataChange change) {
     if (!allChanged) {
       changed.addAll(change.partitions());
-      allChanged = change.changesBrokers();
+      allChanged = change.changesBrokers() || change.changesRestore();
     }
   }
 
@@ -241,6 +242,7 @@ final class ReplicaViews {
         peers.put(replica, new Peer(broker.epoch(), eligible, broker.rack()));
       }
     }
+    TopicRestore restore = image.backups().of(topic.id());
     return new PartitionView(
         partition,
         state,
@@ -249,13 +251,14 @@ final class ReplicaViews {
         new TopicRules(
             config.minInsyncReplicas(),
             maxBatchBytes(image, config),
-            config.retentionBytes(),
-            config.retentionMs(),
+            restore.kept() ? TopicRules.UNLIMITED : config.retentionBytes(),
+            restore.kept() ? TopicRules.UNLIMITED : config.retentionMs(),
             config.timestamps(),
             TopicName.isInternal(topic.name()),
             config.compaction(),
             config.tiering()),
-        peers);
+        peers,
+        restore);
   }
 
   /**

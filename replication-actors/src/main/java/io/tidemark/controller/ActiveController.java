@@ -99,6 +99,18 @@ final class ActiveController {
     }
   }
 
+  void decided(ControllerInput.Decide input, List<ControllerEffect> effects) {
+    if (pending.isFull()) {
+      effects.add(new Reply(input.token(), overloaded()));
+      return;
+    }
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+    Reply reply = new Reply(input.token(), input.decision().decide(changes));
+    append(changes, effects);
+    pending.add(latest.nextOffset(), reply);
+    pending.release(highWatermark, effects);
+  }
+
   void runs(long nowNanos) {
     sessions.controllerRuns(nowNanos);
   }
@@ -175,6 +187,13 @@ final class ActiveController {
     }
     if (request instanceof ControllerRequest.StepAside r) {
       return OfflineReplicas.stepAside(r, changes);
+    }
+    if (request instanceof ControllerRequest.FinishRestore) {
+      return BackupChanges.finish(changes);
+    }
+    if (request instanceof ControllerRequest.DescribeBackups) {
+      return new ControllerResponse.BackupsDescribed(
+          ErrorCode.NONE, changes.image().backups().status());
     }
     if (request instanceof CreateTopic r) {
       return TopicCreation.create(r, topicDefaults, changes);

@@ -43,7 +43,9 @@ public final class ControllerCore {
     } else if (input instanceof Deactivated) {
       deactivate(effects);
     } else if (input instanceof Requested requested) {
-      request(requested, nowNanos, effects);
+      answer(requested.token(), effects, it -> it.requested(requested, nowNanos, effects));
+    } else if (input instanceof ControllerInput.Decide decide) {
+      answer(decide.token(), effects, it -> it.decided(decide, effects));
     } else if (input instanceof Committed committed) {
       ifActive(it -> it.committed(committed.highWatermark(), effects));
     } else if (input instanceof Tick) {
@@ -66,17 +68,18 @@ public final class ControllerCore {
     }
   }
 
-  private void request(Requested requested, long nowNanos, List<ControllerEffect> effects) {
+  private void answer(
+      long token, List<ControllerEffect> effects, Consumer<ActiveController> action) {
     if (active == null) {
       effects.add(
           new Reply(
-              requested.token(),
+              token,
               refuse(
                   ErrorCode.NOT_CONTROLLER,
                   "this node is not the active controller, so it did nothing; ask the quorum's"
                       + " leader")));
     } else {
-      active.requested(requested, nowNanos, effects);
+      action.accept(active);
     }
   }
 

@@ -28,6 +28,9 @@ public sealed interface ControllerInput {
    */
   record Requested(long token, ControllerRequest request) implements ControllerInput {}
 
+  /** Like a request, from another core on this node. */
+  record Decide(long token, Decision decision) implements ControllerInput {}
+
   /**
    * @param highWatermark all records below it are committed
    */

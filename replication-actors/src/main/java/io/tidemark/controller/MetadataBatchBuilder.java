@@ -98,6 +98,10 @@ public final class MetadataBatchBuilder {
 
   LeaderElection electionOf(PartitionId partition) {
     Topic topic = image.topicsById().get(partition.topicId());
+    if (image.backups().fills(topic.id())) {
+      // No replica may lead with a part of the backup, not even after an unclean election.
+      return new LeaderElection(Map.of(), topic.config());
+    }
     List<Integer> offline = image.partition(partition).offline();
     IntPredicate isLoaded =
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);

@@ -121,7 +121,7 @@ public record NewPartitions(
     }
   }
 
-  private List<List<Integer>> placement(UUID topicId, MetadataImage image) {
+  List<List<Integer>> placement(UUID topicId, MetadataImage image) {
     ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
 
     int toss = Long.hashCode(topicId.getLeastSignificantBits());

@@ -22,6 +22,8 @@ final class ProducerIdBlocks {
 
   ControllerResponse give(MetadataBatchBuilder changes) {
     if (next == end) {
+      // A restore skips the IDs of the backup.
+      next = Math.max(next, changes.image().nextProducerId());
       end = next + BLOCK;
       changes.add(new ProducerIdsGiven(end));
     }

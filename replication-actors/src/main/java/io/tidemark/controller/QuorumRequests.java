@@ -30,6 +30,9 @@ public final class QuorumRequests {
   /** The answer is the quorum's description. */
   public record Describe() implements Route {}
 
+  /** The active controller's work on backups answers. */
+  public record ToBackups(ControllerRequest.RunBackupTask task) implements Route {}
+
   /** The controller decides. It refuses every request while it is not active. */
   public record ToController() implements Route {}
 
@@ -56,6 +59,9 @@ public final class QuorumRequests {
     }
     if (request instanceof ControllerRequest.DescribeQuorum) {
       return refuse(ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader");
+    }
+    if (request instanceof ControllerRequest.RunBackupTask task) {
+      return new ToBackups(task);
     }
     if (request instanceof ControllerRequest.AddVoter add) {
       Broker broker = view.committed().brokers().get(add.brokerId());

@@ -63,6 +63,12 @@ final class TopicChanges {
           topic.name());
     }
     MetadataImage image = changes.image();
+    if (image.backups().fills(topic.id())) {
+      return refuse(
+          ErrorCode.INVALID_PARTITIONS,
+          "topic '%s' cannot get more partitions until it is restored",
+          topic.name());
+    }
     int replicas = Assignment.of(image.partition(new PartitionId(topic.id(), 0))).target().size();
     NewPartitions added =
         new NewPartitions(

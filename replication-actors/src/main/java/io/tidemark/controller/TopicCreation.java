@@ -106,6 +106,12 @@ public final class TopicCreation {
 
   private static ControllerResponse place(
       CreateTopic request, Map<String, String> defaults, MetadataBatchBuilder changes) {
+    if (changes.image().backups().restore().seals()) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s': the cluster is being restored; try again",
+          request.name());
+    }
     NewPartitions partitions =
         new NewPartitions(
             request.name(),

@@ -5,6 +5,7 @@ import io.tidemark.coordinator.CoordinatorEffect.Append;
 import io.tidemark.coordinator.CoordinatorEffect.DeleteBefore;
 import io.tidemark.coordinator.CoordinatorEffect.Read;
 import io.tidemark.coordinator.CoordinatorEffect.Reply;
+import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import java.util.ArrayDeque;
@@ -221,6 +222,10 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
     return machine.refused(
         ErrorCode.NOT_COORDINATOR,
         "this broker is no longer the coordinator; find the new one, and try again");
+  }
+
+  void restoreChanged(TopicRestore restore) {
+    machine.restoreChanged(restore);
   }
 
   /** Sets all existing topics by name. */

@@ -71,7 +71,12 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     return core.epoch();
   }
 
+  void restoreChanged() {
+    core.restoreChanged(calls.image.backups().of(id.topicId()));
+  }
+
   void start() {
+    restoreChanged();
     perform(core.start());
   }
 

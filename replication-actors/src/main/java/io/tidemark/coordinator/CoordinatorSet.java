@@ -43,6 +43,7 @@ final class CoordinatorSet<Q, A, R extends CoordinatorRecord> {
         start(id, state.leaderEpoch());
       }
     }
+    led.values().forEach(CoordinatorPartition::restoreChanged);
     if (!led.isEmpty() && before.topicsByName() != calls.image.topicsByName()) {
       Map<String, TopicPartitions> topics = topics();
       led.values().forEach(replica -> replica.topicsChanged(topics));

@@ -11,7 +11,7 @@ import java.util.Map;
  * The records that the runtime of standbys writes for itself, and their committed state. Their keys
  * have the bytes 0, 0 and a letter.
  */
-final class RuntimeRecords {
+public final class RuntimeRecords {
   private static final byte MARKER = 'l';
   private static final byte VERSION = 'v';
   private static final byte SESSION = 's';
@@ -30,6 +30,8 @@ final class RuntimeRecords {
   /** The partition's last unclean election when the first record was applied. */
   int uncleanEpoch;
 
+  RuntimeRecords() {}
+
   private static ByteBuffer key(byte kind, int moreBytes) {
     return ByteBuffer.allocate(PREFIX_BYTES + moreBytes).put(PREFIX_BYTES - 1, kind);
   }
@@ -39,10 +41,16 @@ final class RuntimeRecords {
   }
 
   /** Returns false for a record of the state. */
+  public static boolean isOwn(Record record) {
+    ByteBuffer key = record.key();
+    return key.remaining() >= PREFIX_BYTES && key.getShort(key.position()) == 0;
+  }
+
+  /** Returns false for a record of the state. */
   boolean apply(Record record, Object attachment) {
     timestamp = Math.max(timestamp, record.timestamp());
     ByteBuffer key = record.key();
-    if (key.remaining() < PREFIX_BYTES || key.getShort(key.position()) != 0) {
+    if (!isOwn(record)) {
       return false;
     }
     byte kind = key.get(key.position() + PREFIX_BYTES - 1);

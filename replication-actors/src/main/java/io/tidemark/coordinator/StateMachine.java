@@ -1,6 +1,7 @@
 package io.tidemark.coordinator;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.metadata.TopicRestore;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,9 @@ public interface StateMachine<Q, A, R extends CoordinatorRecord> {
 
   /** Sets all topics by name. This may happen before {@link #lead}. */
   void topicsChanged(Map<String, TopicPartitions> topics);
+
+  /** Sets the effects of restores. It is called before {@link #load}, and after each change. */
+  default void restoreChanged(TopicRestore restore) {}
 
   /**
    * @param wallClockMs ms since the epoch

@@ -44,4 +44,9 @@ public record MetadataChange(
   public boolean changesBrokers() {
     return !before.brokers().equals(after.brokers());
   }
+
+  /** Returns whether a restore has begun, ended or entered another phase. */
+  public boolean changesRestore() {
+    return !before.backups().restore().equals(after.backups().restore());
+  }
 }

@@ -48,6 +48,7 @@ import org.pcollections.TreePMap;
  * @param acls the access rules
  * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
  *     their logs when it returns
+ * @param backups the state of backups and restores
  * @param nodes the modes of nodes, and other facts that outlast their registrations
  * @param settings those that were changed at run time
  */
@@ -63,6 +64,7 @@ public record MetadataImage(
     long nextProducerId,
     Acls acls,
     PSet<UUID> deletedTopics,
+    Backups backups,
     Nodes nodes,
     RuntimeSettings settings) {
   static final int MAX_DELETED_TOPICS = 10_000;
@@ -80,6 +82,7 @@ public record MetadataImage(
           0,
           Acls.NONE,
           OrderedPSet.empty(),
+          Backups.NONE,
           Nodes.NONE,
           RuntimeSettings.NONE);
 
@@ -140,6 +143,13 @@ public record MetadataImage(
       draft.delete(r.topicId());
     } else if (record instanceof PartitionChanged r) {
       draft.put(r.partition(), r.state());
+    } else if (record instanceof MetadataRecord.BackupsChanged r) {
+      draft.backups = backups.with(r.status());
+    } else if (record instanceof MetadataRecord.RestoreChanged r) {
+      draft.backups = backups.with(r.restore());
+    } else if (record instanceof MetadataRecord.TopicRestored r) {
+      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+      draft.backups = backups.with(r);
     } else if (record instanceof ProducerIdsGiven r) {
       draft.nextProducerId = r.next();
     } else if (record instanceof MetadataRecord.AclCreated r) {
@@ -280,6 +290,7 @@ public record MetadataImage(
     private long nextProducerId;
     private Acls acls;
     private PSet<UUID> deletedTopics;
+    private Backups backups;
     private Nodes nodes;
     private RuntimeSettings settings;
 
@@ -294,6 +305,7 @@ public record MetadataImage(
       nextProducerId = image.nextProducerId;
       acls = image.acls;
       deletedTopics = image.deletedTopics;
+      backups = image.backups;
       nodes = image.nodes;
       settings = image.settings;
     }
@@ -332,6 +344,7 @@ public record MetadataImage(
       }
       topicsByName = topicsByName.minus(topic.name());
       topicsById = topicsById.minus(topicId);
+      backups = backups.without(topicId);
       for (int i = 0; i < topic.partitions(); i++) {
         PartitionId id = new PartitionId(topicId, i);
         countPreferred(partitions.get(id).replicas(), -1);
@@ -368,6 +381,7 @@ public record MetadataImage(
           nextProducerId,
           acls,
           deletedTopics,
+          backups,
           nodes,
           settings);
     }

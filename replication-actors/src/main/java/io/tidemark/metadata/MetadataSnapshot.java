@@ -47,6 +47,7 @@ public final class MetadataSnapshot {
           .partitionsOf(topic.name())
           .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
     }
+    records.addAll(image.backups().records());
     records.addAll(image.nodes().records());
     image
         .settings()

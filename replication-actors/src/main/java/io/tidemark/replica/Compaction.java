@@ -119,7 +119,9 @@ final class Compaction {
     view = newView;
     highWatermark = newHighWatermark;
     CompactionSettings settings =
-        view.topic().internal() && limit < 0 ? null : view.topic().compaction();
+        view.restore().kept() || view.topic().internal() && limit < 0
+            ? null
+            : view.topic().compaction();
     if (!Objects.equals(settings, schedule == null ? null : schedule.settings())) {
       configure(settings, step);
     }
@@ -136,7 +138,9 @@ final class Compaction {
     if (schedule == null) {
       fail(
           ErrorCode.INVALID_CONFIG,
-          "the topic is not compacted; set its cleanup policy to compact",
+          view.restore().kept()
+              ? "the topic was restored; finish the restore first"
+              : "the topic is not compacted; set its cleanup policy to compact",
           step);
     } else if (step.now() >= nextCheckNanos
         || log.bytes() - checkedBytes >= CompactionSchedule.SMALL_PASS_BYTES) {

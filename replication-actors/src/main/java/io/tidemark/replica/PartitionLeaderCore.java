@@ -5,6 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
+import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.DeleteRecordsRequest;
 import io.tidemark.protocol.DeleteRecordsResponse;
 import io.tidemark.protocol.DescribeProducersRequest;
@@ -30,6 +31,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.replication.TokenBucket;
+import java.util.Objects;
 
 /**
  * Leads a partition during one epoch: {@link LeaderCore} with in-sync replicas and produce
@@ -51,6 +53,7 @@ final class PartitionLeaderCore implements Role.Active {
   /** Null without an object store. */
   private final Uploads uploads;
 
+  private final HighWatermarkHold hold;
   private long nextLagCheck;
 
   /** When to report that this disk is slow; never while it keeps up, or after the report. */
@@ -80,6 +83,7 @@ final class PartitionLeaderCore implements Role.Active {
     this.logStart = new LogStart(leader, isr, writer, uploads);
     this.ownDisk =
         new LeaderDiskLag(writer, settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS);
+    this.hold = new HighWatermarkHold(leader, writer);
     this.leadership = new LeadershipCheck(leader, isr, settings, isr.nextRequestId());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
@@ -134,11 +138,33 @@ final class PartitionLeaderCore implements Role.Active {
       }
     } else if (request instanceof WriteMarkerRequest || request instanceof ForwardedRequest) {
       step.add(new ReplicaEffect.Forward(ask.token(), request));
+    } else if (request instanceof BackupRequest backup) {
+      backup(ask, backup, step);
     } else if (request instanceof DescribeProducersRequest) {
       step.answer(ask.token(), DescribeProducersResponse.of(writer.log().producers()));
     } else {
       throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
     }
+  }
+
+  private void backup(ReplicaInput.Asked ask, BackupRequest request, Step step) {
+    if (!requireStarted(ask, step)) {
+      return;
+    }
+    String failure = "";
+    if (request.kind() == BackupRequest.Kind.UPLOAD) {
+      uploadUpTo(request.value(), step);
+      failure =
+          uploads == null
+              ? "broker %d has no store; set tidemark.backup.url on all nodes"
+                  .formatted(leader.self())
+              : Objects.requireNonNullElse(uploads.failure(), "");
+    }
+    boolean sealed = isr.view().restore().sealed();
+    step.answer(
+        ask.token(),
+        hold.answer(request, pendingProduces.endOffset(), sealed, failure, step.now()));
+    advance(step);
   }
 
   private void produce(ReplicaInput.Asked ask, ProduceRequest request, Step step) {
@@ -342,6 +368,7 @@ final class PartitionLeaderCore implements Role.Active {
       nextLagCheck = step.now() + lagCheckNanos();
       isr.maybeShrink(leader, writer.log().endOffset(), step);
     }
+    hold.timePassed(step.now());
     isr.timePassed(leader, step);
     pendingProduces.timePassed(step);
     transactions.timePassed(step);
@@ -363,7 +390,9 @@ final class PartitionLeaderCore implements Role.Active {
     lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
     return Math.min(
         Math.min(
-            Math.min(Math.min(lag, silence), Math.min(ownDisk.nextDeadline(), reportDiskAt)),
+            Math.min(
+                Math.min(Math.min(lag, hold.nextDeadline()), silence),
+                Math.min(ownDisk.nextDeadline(), reportDiskAt)),
             Math.min(isr.nextDeadline(), transactions.nextDeadline())),
         Math.min(
             Math.min(pendingProduces.nextDeadline(), leadership.nextDeadline()),

@@ -1,6 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.PartitionId;
 import java.util.Map;
 
@@ -17,10 +18,22 @@ public record PartitionView(
     long brokerEpoch,
     String rack,
     TopicRules topic,
-    Map<Integer, Peer> peers) {
+    Map<Integer, Peer> peers,
+    TopicRestore restore) {
 
   public PartitionView {
     peers = Map.copyOf(peers);
+  }
+
+  /** For a cluster that was never restored. */
+  public PartitionView(
+      PartitionId partition,
+      PartitionState state,
+      long brokerEpoch,
+      String rack,
+      TopicRules topic,
+      Map<Integer, Peer> peers) {
+    this(partition, state, brokerEpoch, rack, topic, peers, TopicRestore.NONE);
   }
 
   /**
@@ -33,7 +46,7 @@ public record PartitionView(
 
   /** Returns the same view with a newer partition state from the controller. */
   PartitionView with(PartitionState newer) {
-    return new PartitionView(partition, newer, brokerEpoch, rack, topic, peers);
+    return new PartitionView(partition, newer, brokerEpoch, rack, topic, peers, restore);
   }
 
   /** The minimum is never above the number of replicas, before or after a reassignment. */

@@ -8,6 +8,7 @@ import io.tidemark.log.LogState;
 import io.tidemark.log.ProducerStates;
 import io.tidemark.log.ProducerStates.Verdict;
 import io.tidemark.metadata.TimestampRules;
+import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.RecordBatch;
@@ -88,6 +89,11 @@ final class PendingProduces {
     return null;
   }
 
+  /** The log's end, including all accepted batches. */
+  long endOffset() {
+    return gathered.endOffset();
+  }
+
   /** The producers of the log, including all accepted batches. */
   ProducerStates producers() {
     return producers;
@@ -116,6 +122,19 @@ final class PendingProduces {
     RecordBatch batch = write.batch();
     Acks acks = write.request().acks();
     if (acks == Acks.ALL && !requireMinInsync(token, step)) {
+      return;
+    }
+    TopicRestore restore = isr.view().restore();
+    if (restore.sealed()) {
+      fail(
+          token,
+          ErrorCode.NOT_ENOUGH_REPLICAS,
+          "the cluster is being restored; nothing was written",
+          step);
+      return;
+    }
+    if (batch.isTransactional() && restore.fences(batch.producerId())) {
+      fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, TopicRestore.FENCED, step);
       return;
     }
     Verdict verdict = producers.check(batch);

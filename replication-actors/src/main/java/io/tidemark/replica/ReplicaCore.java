@@ -7,6 +7,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.log.LogEvent.LogTruncated;
 import io.tidemark.log.LogState;
+import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -123,6 +124,10 @@ public class ReplicaCore {
       }
     } else if (input instanceof ReplicaInput.Cleaned cleaned) {
       compaction.cleaned(cleaned, step);
+    } else if (input instanceof ReplicaInput.BackupRead read) {
+      if (role instanceof RestoringCore restoring) {
+        restoring.read(read, step);
+      }
     } else if (input instanceof ReplicaInput.LimitCompaction limit) {
       compactionLimit = limit.offset();
     } else if (input instanceof ReplicaInput.IsrAnswered answer) {
@@ -254,6 +259,8 @@ public class ReplicaCore {
   public void close() {
     if (role instanceof PartitionFollowerCore following) {
       following.releaseTurn();
+    } else if (role instanceof RestoringCore restoring) {
+      restoring.releaseTurn();
     }
     if (compaction != null) {
       compaction.releaseTurn();
@@ -304,6 +311,11 @@ public class ReplicaCore {
       role = following;
       following.start(view, step);
       report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
+    } else if (view.restore().source() != null) {
+      RestoringCore restoring =
+          new RestoringCore(view.restore().source(), writer, throttle.turns(), nextRequestId);
+      role = restoring;
+      restoring.timePassed(step);
     } else {
       role = Idle.UNATTACHED;
     }
@@ -333,6 +345,12 @@ public class ReplicaCore {
     }
     if (request instanceof ReadStreamRequest read && request.partition().equals(partition)) {
       walk(ask.token(), read.walk(), step);
+      return;
+    }
+    if (role instanceof RestoringCore restoring
+        && request.equals(
+            new BackupRequest(partition, leaderEpoch(), BackupRequest.Kind.RESTORED, 0))) {
+      step.answer(ask.token(), restoring.progress());
       return;
     }
     // The topic's ID counts too, because a topic that was created again is a different one.

@@ -2,13 +2,16 @@ package io.tidemark.replica;
 
 import io.tidemark.archive.ArchiveProgress;
 import io.tidemark.archive.ArchiveTask;
+import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.cut.RestoredLog;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CleanerProgress;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.replication.ReplicaEffect;
 import java.util.UUID;
 
 /** An input of a replica. */
@@ -101,6 +104,28 @@ public sealed interface ReplicaInput {
    * node still needs them. An internal topic is not cleaned before its first limit.
    */
   record LimitCompaction(long offset) implements ReplicaInput {}
+
+  /**
+   * The result of {@code ReplicaEffect.ReadBackup}.
+   *
+   * @param event null when the log is complete, or the read has failed
+   * @param failure null unless it has failed
+   * @param lost whether it has failed for good, until somebody repairs the store or a setting
+   */
+  record BackupRead(long requestId, LogEvent event, String failure, boolean lost)
+      implements ReplicaInput {
+
+    /** Carries out the read. Blocks. */
+    public static BackupRead of(ReplicaEffect.ReadBackup read, RestoredLog source) {
+      try {
+        return new BackupRead(read.requestId(), source.next(read.log()), null, false);
+      } catch (ObjectStoreException e) {
+        return new BackupRead(read.requestId(), null, e.getMessage(), e.isLost());
+      } catch (RuntimeException e) {
+        return new BackupRead(read.requestId(), null, e.toString(), true);
+      }
+    }
+  }
 
   /** An answer with the ID of its request. */
   record Answered(long requestId, ReplicaResponse response) implements ReplicaInput {}

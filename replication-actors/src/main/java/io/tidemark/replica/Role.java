@@ -17,8 +17,9 @@ sealed interface Role {
     ENDED
   }
 
-  /** The replica leads or follows. */
-  sealed interface Active extends Role permits PartitionLeaderCore, PartitionFollowerCore {
+  /** The replica leads, follows, or reads a backup. */
+  sealed interface Active extends Role
+      permits PartitionLeaderCore, PartitionFollowerCore, RestoringCore {
     /** Handles another replica's answer. Ignores answers to requests of an earlier role. */
     void answered(long requestId, ReplicaResponse response, Step step);
 

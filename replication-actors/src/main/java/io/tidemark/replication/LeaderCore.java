@@ -41,6 +41,7 @@ public final class LeaderCore {
   private long highWatermark;
   private boolean started;
   private FetchResponse.Archived archived = FetchResponse.Archived.NONE;
+  private boolean held;
 
   /**
    * @param highWatermark the last known one; this epoch decides about later records
@@ -249,10 +250,15 @@ public final class LeaderCore {
     // A majority of followers may already have records on disk that this leader is still
     // writing.
     long committed = Math.min(durable, rule.committed(durable, followers, step.now()));
-    if (committed > highWatermark) {
+    if (committed > highWatermark && !held) {
       highWatermark = committed;
     }
     answerDelayed(step);
+  }
+
+  /** While it is held, {@link #advance} does not raise the high watermark. */
+  public void holdHighWatermark(boolean holds) {
+    held = holds;
   }
 
   /** Returns whether a fetch of that follower waits here. */

@@ -13,6 +13,7 @@ import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.RestoreState;
 import io.tidemark.protocol.TransactionRequest;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.stream.StreamWalk;
@@ -192,6 +193,14 @@ public sealed interface ReplicaEffect {
    */
   record ReadTrailer(long requestId, long startOffset, long localStartOffset, int epoch)
       implements ReplicaEffect {}
+
+  /**
+   * Reads the next event for this log from a backup, on a thread that may block. {@code
+   * ReplicaInput.BackupRead} has the result.
+   *
+   * @param begins the restore, in the first read of a role; otherwise null
+   */
+  record ReadBackup(long requestId, RestoreState begins, LogState log) implements ReplicaEffect {}
 
   /** A message for the log. */
   record Report(boolean warning, String message) implements ReplicaEffect {}

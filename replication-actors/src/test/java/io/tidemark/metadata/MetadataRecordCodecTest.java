@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acl;
+import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.NewPartitions;
 import io.tidemark.protocol.MetadataRecord;
@@ -20,6 +21,7 @@ import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.RestoreState;
 import io.tidemark.protocol.SettingsOwner;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -85,6 +87,9 @@ class MetadataRecordCodecTest {
           new MetadataRecord.DirectoriesSeen(List.of(new MetadataRecord.DirectorySeen(ID, 7))),
           new MetadataRecord.SettingsChanged(SettingsOwner.broker(1), Map.of("rate", "1")),
           new MetadataRecord.QuorumRecovered(3),
+          new MetadataRecord.BackupsChanged(new BackupStatus(1, 2, 3, 4, "away")),
+          new MetadataRecord.RestoreChanged(RestoreState.NONE),
+          new MetadataRecord.TopicRestored(ID, true),
           new NoOperation(),
           new ProducerIdsGiven(1_000));
 

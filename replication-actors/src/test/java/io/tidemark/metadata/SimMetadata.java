@@ -34,6 +34,7 @@ public final class SimMetadata {
         && loaded.brokers().equals(image.brokers())
         && loaded.topicsByName().equals(image.topicsByName())
         && loaded.partitions().equals(image.partitions())
+        && loaded.backups().equals(image.backups())
         && loaded.nodes().equals(image.nodes())
         && loaded.nextProducerId() == image.nextProducerId();
   }

@@ -109,7 +109,8 @@ class ActorTrapsTest {
             broker.getRef(),
             PartitionId::toString,
             new RequestGate(Authorizer.ALL, partition -> ""),
-            null);
+            null,
+            url -> null);
     replica = kit.spawn(PartitionReplica.create(node, PARTITION));
   }
 

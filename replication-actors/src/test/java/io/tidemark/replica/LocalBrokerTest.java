@@ -96,7 +96,8 @@ class LocalBrokerTest {
                     node.getRef(),
                     PartitionId::toString,
                     gate,
-                    null),
+                    null,
+                    url -> null),
                 PARTITION));
     lead(1);
     node.awaitAssert(

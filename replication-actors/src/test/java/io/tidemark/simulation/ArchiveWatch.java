@@ -72,7 +72,7 @@ final class ArchiveWatch {
     boolean mayDeleteAhead;
   }
 
-  final MemoryStore store = new MemoryStore();
+  MemoryStore store = new MemoryStore();
   private final Simulation sim;
   private final Map<PartitionId, Partition> partitions = new HashMap<>();
   private ArchiveSettings settings;
@@ -92,7 +92,8 @@ final class ArchiveWatch {
   }
 
   PartitionFolder folderOf(PartitionId id) {
-    return PartitionFolder.of(store, CLUSTER, id.topicId(), id.partition());
+    UUID cluster = sim.profile == Profile.BACKUP ? sim.invariants.image().clusterId() : CLUSTER;
+    return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
   }
 
   private Partition of(PartitionId id) {
@@ -109,6 +110,10 @@ final class ArchiveWatch {
     if (sim.now < awayUntil || sim.random.happens(0.05)) {
       throw new ObjectStoreException("the store is away", null);
     }
+  }
+
+  void mayDeleteBelow(PartitionId id, long offset) {
+    of(id).deletedTo = Math.max(of(id).deletedTo, offset);
   }
 
   boolean isDeleted(PartitionId id, long offset) {

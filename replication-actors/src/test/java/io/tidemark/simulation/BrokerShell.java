@@ -166,7 +166,7 @@ final class BrokerShell {
     }
     give(new BrokerInput.MetadataChanged(newer));
     if (coordinators != null) {
-      coordinators.imageChanged(newer);
+      coordinators.imageChanged(sim.rules.coordinated(newer));
     }
     if (sim.profile.hasMachines() && newer.nextOffset() >= standbysOffset) {
       hostStandbys(newer);

@@ -80,6 +80,10 @@ final class Clients {
     return topics.get(topic);
   }
 
+  void restored(String topic, UUID id) {
+    topics.put(topic, id);
+  }
+
   void start() {
     sim.shape.topics().forEach(this::create);
     producers.forEach(ProducerClient::start);
@@ -89,7 +93,7 @@ final class Clients {
       createInternal(TopicName.GROUPS);
       createInternal(TopicName.TRANSACTIONS);
     }
-    if (sim.profile.archives()) {
+    if (sim.profile.archives() && sim.profile != Profile.BACKUP) {
       sim.archive.backUp();
     }
     // Requested passes do not wait long for uploads, so most runs with a store have none.

@@ -216,6 +216,19 @@ record ClusterTopology(
             random.oneOf(List.of("800", "2000", "2000", "" + Long.MAX_VALUE)));
   }
 
+  ClusterTopology with(List<TopicSpec> others) {
+    return new ClusterTopology(
+        nodes,
+        voters,
+        eachCommit,
+        others,
+        throttleBytes,
+        catchUps,
+        replication,
+        quorum,
+        controller);
+  }
+
   boolean hasRetention() {
     return topics.stream().anyMatch(topic -> !topic.retentionTime().equals("unlimited"));
   }

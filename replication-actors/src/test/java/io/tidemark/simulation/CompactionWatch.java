@@ -245,4 +245,8 @@ final class CompactionWatch {
     int records = served.stream().mapToInt(it -> it.isControl() ? 0 : it.recordCount()).sum();
     return records == KeyedRecords.live(served, state.startOffset()).size() && !state.hasResidue();
   }
+
+  void inherit(CompactionWatch source) {
+    written.putAll(source.written);
+  }
 }

@@ -7,6 +7,7 @@ import io.tidemark.controller.ControllerActivation;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
+import io.tidemark.controller.Decision;
 import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ControllerRequest;
@@ -16,6 +17,7 @@ import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** The controller of a process, which decides while its member leads the quorum. */
 final class ControllerShell {
@@ -26,6 +28,10 @@ final class ControllerShell {
   private final Simulation sim;
   private final ControllerCore core;
   private final ControllerActivation activation;
+
+  /** Null unless it is active in the profile of backups. */
+  private BackupShell backups;
+
   private int activations;
   private long ranAt;
 
@@ -62,6 +68,9 @@ final class ControllerShell {
     int mine = ++activations;
     sim.coverage.count("controller-activated");
     control(activated);
+    if (sim.profile == Profile.BACKUP) {
+      backups = new BackupShell(quorum, this);
+    }
     tick(mine);
   }
 
@@ -89,8 +98,15 @@ final class ControllerShell {
 
   void deactivate() {
     if (activation.lostLeadership()) {
+      if (backups != null) {
+        backups.stop();
+      }
       control(new ControllerInput.Deactivated());
     }
+  }
+
+  void decide(Decision decision, Consumer<ControllerResponse> answer) {
+    control(new ControllerInput.Decide(quorum.remember(answer), decision));
   }
 
   void votersAppended(long offset) {
@@ -117,6 +133,8 @@ final class ControllerShell {
       control(new ControllerInput.Requested(token, sim.rules.controllerRequest(quorum, request)));
     } else if (route instanceof QuorumRequests.ChangeVoters voters) {
       quorum.give(new QuorumInput.VoterChangeRequested(token, voters.change()));
+    } else if (route instanceof QuorumRequests.ToBackups backup) {
+      quorum.answer(token, backups.asked(backup.task()));
     } else if (route instanceof QuorumRequests.Resign resign) {
       quorum.answer(token, new ControllerResponse.Done(ErrorCode.NONE));
       quorum.give(new QuorumInput.DiskHangs(resign.brokerId()));

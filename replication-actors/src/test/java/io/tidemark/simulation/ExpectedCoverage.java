@@ -83,6 +83,8 @@ final class ExpectedCoverage {
       names.addAll(List.of(MACHINES.split(" ")));
     } else if (profile == Profile.OPERATIONS) {
       names.addAll(OperationFaults.COVERAGE);
+    } else if (profile == Profile.BACKUP) {
+      names.addAll(BackupWatch.COVERAGE);
     } else if (profile.archives()) {
       names.addAll(List.of(ArchiveWatch.COVERAGE.split(" ")));
     } else if (profile.compacts()) {

@@ -31,7 +31,7 @@ final class Faults {
   private final PartitionFaults partitions;
   private boolean healed;
   private long healedAt;
-  private int created;
+  int created;
   private SeededRandom crashAfterAck;
   private SeededRandom crashAfterVote;
   private SeededRandom crashAfterCommit;

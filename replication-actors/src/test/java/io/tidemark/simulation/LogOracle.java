@@ -61,6 +61,13 @@ final class LogOracle {
     return end;
   }
 
+  /** The log comes from a backup, and these batches were committed at its instant. */
+  void restored(List<SimulatedBatch> batches, long start, long restoredEnd) {
+    committed.addAll(batches);
+    end = restoredEnd;
+    deletedTo = start;
+  }
+
   boolean isAnyDeleted() {
     return deletedTo > 0;
   }
@@ -177,7 +184,7 @@ final class LogOracle {
       if (batch.chain() == 0) {
         continue;
       }
-      Long before = chains.putIfAbsent(batch.base() << 20 | batch.epoch(), batch.chain());
+      Long before = chains.putIfAbsent(batch.base() << 32 | batch.epoch(), batch.chain());
       if (before != null && before != batch.chain()) {
         throw new Violation(
             "4", "%s has another log up to %s than others have".formatted(holder, batch));

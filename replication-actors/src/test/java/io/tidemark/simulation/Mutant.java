@@ -118,6 +118,11 @@ enum Mutant {
   METADATA_NEEDS_DISK(SickDiskMutants.MetadataNeedsDisk::new, Profile.DISKS),
   METADATA_GOES_BACK(SickDiskMutants.MetadataGoesBack::new, Profile.DISKS),
   NEW_SPACE_UNNOTICED(SickDiskMutants::newSpaceUnnoticed, Profile.DISKS),
+  CUT_WITHOUT_HOLD(BackupMutants.CutWithoutHold::new, Profile.BACKUP),
+  EXPIRED_HOLD_COUNTS(BackupMutants.ExpiredHoldCounts::new, Profile.BACKUP),
+  LEADER_CHANGE_IGNORED(BackupMutants.LeaderChangeIgnored::new, Profile.BACKUP),
+  RESTORED_TOPIC_OPENED_EARLY(BackupMutants.OpenedEarly::new, Profile.BACKUP),
+  ONGOING_NOT_ABORTED(BackupMutants.OngoingNotAborted::new, Profile.BACKUP),
   LEASE_FROM_ANSWER(LeaseMutants.FromAnswer::new, Profile.LEASES),
   LEASE_UNCONFIRMED(LeaseMutants.Unconfirmed::new, Profile.LEASES),
   LEASE_REPORT_ACCEPTED(LeaseMutants.ReportAccepted::new, Profile.LEASES);

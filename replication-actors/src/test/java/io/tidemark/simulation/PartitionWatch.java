@@ -31,6 +31,8 @@ final class PartitionWatch {
   /** Whether the leader of that election has not begun yet. */
   private boolean undecided;
 
+  private boolean uncleanBeforeRestore;
+
   PartitionWatch(Simulation sim, PartitionId id) {
     this.sim = sim;
     this.id = id;
@@ -47,7 +49,12 @@ final class PartitionWatch {
 
   /** Whether committed records may be gone, with the leave of the topic. */
   boolean wasUnclean() {
-    return history > 0;
+    return history > 0 || uncleanBeforeRestore;
+  }
+
+  void restored(List<SimulatedBatch> batches, long start, long end, boolean unclean) {
+    oracle.restored(batches, start, end);
+    uncleanBeforeRestore = unclean;
   }
 
   /** Whether the responses of that leader epoch have to stay true. */

@@ -20,6 +20,8 @@ enum Profile {
   ARCHIVE(3_000, 14, 0.01, 0.02, 0.01, 5, true, true),
   /** Transactions that write to such a topic. */
   ARCHIVED_TRANSACTIONS(3_500, 10, 0.005, 0.02, 0.005, 5, true, true),
+  /** The same with the controller's backups. Then another cluster restores one, and goes on. */
+  BACKUP(4_000, 10, 0.005, 0.02, 0.005, 5, true, true),
   /** The hostile world, with replicated state machines and their callers. */
   MACHINES(7_000, 12, 0.005, 0.02, 0.005, 5, true, true),
   /** The same with the replicated journal and its entities in place of the machines. */
@@ -83,7 +85,10 @@ enum Profile {
   }
 
   boolean hasCopiers() {
-    return this == TRANSACTIONS || this == COMPACTED_TRANSACTIONS || this == ARCHIVED_TRANSACTIONS;
+    return this == TRANSACTIONS
+        || this == COMPACTED_TRANSACTIONS
+        || this == ARCHIVED_TRANSACTIONS
+        || this == BACKUP;
   }
 
   boolean isScripted() {
@@ -99,7 +104,7 @@ enum Profile {
   }
 
   boolean archives() {
-    return this == ARCHIVE || this == ARCHIVED_TRANSACTIONS;
+    return this == ARCHIVE || this == ARCHIVED_TRANSACTIONS || this == BACKUP;
   }
 
   boolean compacts() {

@@ -278,6 +278,10 @@ final class QuorumShell {
         });
   }
 
+  long remember(Consumer<?> requester) {
+    return pendingRequests.remember(requester);
+  }
+
   void answer(long token, Object response) {
     sim.covering.answer(response);
     pendingRequests.answer(token, response);

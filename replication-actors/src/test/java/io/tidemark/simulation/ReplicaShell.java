@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.broker.BrokerInput;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.cut.RestoredLog;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.ListOffsetsResponse;
@@ -39,6 +40,7 @@ final class ReplicaShell {
   private final PendingRequests pendingRequests = new PendingRequests();
   private final Map<Long, Runnable> refusals = new TreeMap<>();
   private boolean stopped;
+  private RestoredLog restored;
   private final CleanerShell cleaner = new CleanerShell(this);
   private final ArchiveShell archive;
 
@@ -106,6 +108,21 @@ final class ReplicaShell {
           }
           checkRetention();
         });
+  }
+
+  private void readBackup(ReplicaEffect.ReadBackup read) {
+    if (read.begins() != null) {
+      restored = new RestoredLog(sim.backups.catalogs(true), read.begins(), partition);
+    }
+    ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
+    if (result.lost()) {
+      throw new Violation("26", "%s cannot restore %s: %s".formatted(node, log, result.failure()));
+    } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
+      sim.coverage.count("restored-from-trailer");
+    } else if (read.log().isHalfCopied()) {
+      sim.coverage.count("restored-from-base");
+    }
+    node.after(sim.backups.storeDelay(), Kind.DISK, "the backup is read", () -> give(result));
   }
 
   private void retain() {
@@ -183,6 +200,8 @@ final class ReplicaShell {
       ask(send);
     } else if (effect instanceof ReplicaEffect.UseArchive use) {
       archive.run(use.task());
+    } else if (effect instanceof ReplicaEffect.ReadBackup read) {
+      readBackup(read);
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
       archive.run(read);
     } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {

@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
+import io.tidemark.controller.Decision;
 import io.tidemark.coordinator.ReplicatedState;
 import io.tidemark.lease.EndedSessions;
 import io.tidemark.lease.FailoverCore;
@@ -25,6 +26,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
@@ -205,5 +207,22 @@ class Rules {
   /** The state of a partition after a forced recovery. */
   PartitionState afterRecovery(PartitionState before, PartitionState distrusted) {
     return distrusted;
+  }
+
+  ReplicaRequest<?> backupRequest(ReplicaRequest<?> request) {
+    return request;
+  }
+
+  ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
+    return response;
+  }
+
+  Decision backupDecision(Decision decision) {
+    return decision;
+  }
+
+  /** The metadata as coordinators get it. */
+  MetadataImage coordinated(MetadataImage image) {
+    return image;
   }
 }

@@ -48,6 +48,12 @@ final class Simulation {
   final LinkFaults links = new LinkFaults(this);
   final CompactionWatch compaction = new CompactionWatch(this);
   final ArchiveWatch archive = new ArchiveWatch(this);
+  final BackupWatch backups = new BackupWatch(this);
+
+  /** Null unless this cluster begins with a restore. */
+  private final RestoredCluster restored;
+
+  private final Setup setup;
   final MachineWatch machines = new MachineWatch(this);
   final JournalWatch journal = new JournalWatch(this);
 
@@ -69,12 +75,22 @@ final class Simulation {
   }
 
   Simulation(Setup setup, Coverage coverage) {
-    SeededRandom seeds = new SeededRandom(SeededRandom.mix(setup.seed()));
+    this(setup, coverage, null);
+  }
+
+  private Simulation(Setup setup, Coverage coverage, RestoredCluster restored) {
+    SeededRandom seeds =
+        new SeededRandom(
+            restored == null ? SeededRandom.mix(setup.seed()) : restored.source().random.next());
+    this.setup = setup;
+    this.restored = restored;
+    this.now = restored == null ? 0 : restored.source().now;
     this.seed = setup.seed();
     this.profile = setup.profile();
     this.coverage = coverage;
     this.rules = setup.mutant().rules();
-    this.shape = ClusterTopology.of(profile, new SeededRandom(seeds.next()));
+    ClusterTopology drawn = ClusterTopology.of(profile, new SeededRandom(seeds.next()));
+    this.shape = restored == null ? drawn : drawn.with(restored.source().shape.topics());
     this.random = new SeededRandom(seeds.next());
     this.trace = new Trace(setup.live());
     this.covering = new CoverageRecorder(this);
@@ -158,6 +174,9 @@ final class Simulation {
    */
   void run() {
     nodes.forEach(Node::start);
+    if (restored != null) {
+      restored.restoreInto(this);
+    }
     clients.start();
     if (profile == Profile.LINKS) {
       links.strikeAny(new SeededRandom(seed));
@@ -185,6 +204,27 @@ final class Simulation {
     compaction.comesToRest();
     if (profile.archives()) {
       archive.comesToRest();
+    }
+    if (profile == Profile.BACKUP) {
+      backups.atRest();
+      restoreElsewhere();
+    }
+  }
+
+  private void restoreElsewhere() {
+    RestoredCluster backup = restored == null ? RestoredCluster.of(this) : null;
+    if (backup != null) {
+      Simulation other = new Simulation(setup, coverage, backup);
+      try {
+        other.run();
+      } catch (Violation broken) {
+        throw new Violation(
+            "27",
+            "after a restore of %s, invariant %s: %s"
+                .formatted(backup.cut().partitions(), broken.invariant(), broken.getMessage()),
+            broken);
+      }
+      trace.mix(other.trace.hash());
     }
   }
 

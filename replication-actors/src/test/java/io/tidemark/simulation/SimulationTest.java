@@ -67,6 +67,7 @@ class SimulationTest {
             Profile.TRANSACTIONS,
             Profile.MACHINES,
             Profile.JOURNAL,
+            Profile.BACKUP,
             Profile.COMPACTION,
             Profile.COMPACTED_TRANSACTIONS)
         .map(
@@ -74,7 +75,9 @@ class SimulationTest {
                 DynamicTest.dynamicTest(
                     Options.title(profile),
                     () -> {
-                      for (long seed = 1; seed <= (profile.hasMachines() ? 5 : 15); seed++) {
+                      for (long seed = 1;
+                          seed <= (profile.hasMachines() || profile == Profile.BACKUP ? 5 : 15);
+                          seed++) {
                         isWell(run(seed, profile, Mutant.NONE, new Coverage()));
                       }
                     }));
@@ -252,6 +255,8 @@ class SimulationTest {
           Map.entry(Mutant.OVERRULED_NODE_RESTARTS, 24L),
           Map.entry(Mutant.SUCCESSOR_IGNORED, 75L),
           Map.entry(Mutant.NO_EPOCH_BUMP, 2L),
+          Map.entry(Mutant.ONGOING_NOT_ABORTED, 2L),
+          Map.entry(Mutant.LEADER_CHANGE_IGNORED, 2L),
           Map.entry(Mutant.PRODUCERS_FORGOTTEN, 2L),
           Map.entry(Mutant.NO_PRODUCER_STATE_AFTER_FAILOVER, 3L),
           Map.entry(Mutant.ABORTED_INDEX_NOT_RECOVERED, 3L),

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -71,6 +72,23 @@ final class TransactionWatch {
 
   TransactionWatch(Simulation sim) {
     this.sim = sim;
+  }
+
+  /** The numbers of the transactions whose producers know of their commit. */
+  Set<Integer> committed() {
+    return attempts.stream()
+        .filter(it -> it.mustCommit)
+        .map(it -> it.number)
+        .collect(Collectors.toSet());
+  }
+
+  /** The transactions of the cluster whose backup this one restores. */
+  void inherit(TransactionWatch source, Set<Integer> committed) {
+    for (Attempt old : source.attempts) {
+      Attempt copy = begun(old.records);
+      copy.mayCommit = old.mayCommit;
+      copy.mustCommit = committed.contains(old.number);
+    }
   }
 
   Attempt begun(int records) {

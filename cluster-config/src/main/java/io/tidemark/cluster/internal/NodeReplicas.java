@@ -4,6 +4,8 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import io.tidemark.archive.ObjectStores;
+import io.tidemark.backup.actor.BackupActor;
+import io.tidemark.backup.actor.BackupStores;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
@@ -137,6 +139,11 @@ final class NodeReplicas {
 
   /** Starts sharding, and returns the behavior of this node's member of the quorum. */
   Behavior<ReplicaMessage> start(String address, ActorRef<BrokerMessage> broker) {
+    BackupStores stores =
+        new BackupStores(
+            settings.archive() == null ? "" : settings.archive().url(), system.settings().config());
+    system.getWhenTerminated().thenRun(stores::close);
+    BackupActor.Setup backups = new BackupActor.Setup(settings.backup(), stores, peers);
     PartitionReplica.Node replicas =
         new PartitionReplica.Node(
             settings.brokerId(),
@@ -148,7 +155,8 @@ final class NodeReplicas {
             broker,
             partition -> view.image().nameOf(partition),
             gate,
-            archive);
+            archive,
+            stores);
     shards =
         ReplicaShards.start(
             system, view::image, partition -> PartitionReplica.create(replicas, partition));
@@ -162,7 +170,8 @@ final class NodeReplicas {
             place(QUORUM_JOURNAL),
             new NodeDirectory(system, storage.directory()),
             broker,
-            (voters, image) -> view.votersChanged(voters, image, directoryId)));
+            (voters, image) -> view.votersChanged(voters, image, directoryId),
+            controller -> BackupActor.create(backups, controller)));
   }
 
   private LogAccess.Place place(String journal) {

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.archive.ArchiveSettings;
 import io.tidemark.archive.ObjectStores;
+import io.tidemark.backup.BackupSettings;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.client.TidemarkClient;
@@ -59,7 +60,8 @@ public record TidemarkSettings(
     long tailCacheBytes,
     int maxMessageBytes,
     boolean compressesHeaders,
-    ArchiveSettings archive) {
+    ArchiveSettings archive,
+    BackupSettings backup) {
 
   private static final String FRAME = "akka.remote.artery.advanced.maximum-frame-size";
   private static final String LARGE_FRAME = "akka.remote.artery.advanced.maximum-large-frame-size";
@@ -157,7 +159,22 @@ public record TidemarkSettings(
         frame,
         !config.getString(COMPRESSION + ".actor-refs.max").equals("off")
             || !config.getString(COMPRESSION + ".manifests.max").equals("off"),
-        archive(read));
+        archive(read),
+        backup(read));
+  }
+
+  private static BackupSettings backup(SettingsReader read) {
+    ArchiveSettings archive = archive(read);
+    long interval =
+        read.millis("tidemark.backup.interval", Duration.ofMillis(100), Duration.ofDays(1));
+    long upload = archive == null ? 0 : archive.uploadIntervalMs();
+    return new BackupSettings(
+        archive != null,
+        interval,
+        read.millis("tidemark.backup.retention", Duration.ofSeconds(1), Duration.ofDays(36_500)),
+        // Two rounds of cuts and uploads, and time for a fail-over.
+        2 * (interval + upload) + Duration.ofMinutes(3).toMillis(),
+        BackupSettings.HOLD_MS);
   }
 
   private static ArchiveSettings archive(SettingsReader read) {

@@ -14,9 +14,15 @@ import java.util.UUID;
  * The cluster as one node sees it: its metadata, and the last report of each node.
  *
  * @param controller −1 for none
+ * @param wallClockMs ms since the epoch
  */
 public record ClusterView(
-    int self, MetadataImage image, int controller, List<Voter> voters, Map<Integer, Peer> peers) {
+    int self,
+    MetadataImage image,
+    int controller,
+    List<Voter> voters,
+    Map<Integer, Peer> peers,
+    long wallClockMs) {
   /** The condition of a node. */
   public enum State {
     UP,

@@ -1,9 +1,11 @@
 package io.tidemark.management.status;
 
+import io.tidemark.common.BackupStatus;
 import io.tidemark.log.Voter;
 import io.tidemark.management.status.ClusterView.State;
 import io.tidemark.management.status.Problem.Kind;
 import io.tidemark.metadata.Broker;
+import io.tidemark.protocol.RestoreState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -22,6 +24,7 @@ final class Diagnosis {
     view.image().brokers().values().forEach(it -> found.addAll(NodeDiagnosis.of(view, it)));
     checkQuorum(view, found);
     found.addAll(MoveDiagnosis.of(view));
+    checkBackups(view, found);
     if (counts.offline() > 0) {
       found.add(
           Kind.PARTITIONS_OFFLINE.of(
@@ -42,6 +45,29 @@ final class Diagnosis {
         .forEach(it -> found.add(problemOf(it)));
     found.sort(Comparator.comparing(Problem::kind));
     return found;
+  }
+
+  private static void checkBackups(ClusterView view, List<Problem> found) {
+    BackupStatus status = view.image().backups().status();
+    RestoreState restore = view.image().backups().restore();
+    if (status.overdue(view.wallClockMs())) {
+      found.add(
+          Kind.BACKUP_OVERDUE.of(
+              "No backup has completed for %s%s.",
+              NumberText.duration(status.ageMs(view.wallClockMs())),
+              status.problem().isEmpty() ? "" : ": " + status.problem()));
+    }
+    if (restore.running()) {
+      found.add(
+          Kind.RESTORING.of(
+              "The backup of %s is being restored. Its topics have no leaders yet.",
+              restore.backup().time()));
+    } else if (!view.image().backups().topics().isEmpty()) {
+      found.add(
+          Kind.RESTORE_UNFINISHED.of(
+              "Retention and compaction wait in %s, because a restore is not finished.",
+              NumberText.count(view.image().backups().topics().size(), "topic")));
+    }
   }
 
   private static void checkQuorum(ClusterView view, List<Problem> found) {

@@ -12,6 +12,9 @@ import java.util.Locale;
 public record Problem(Kind kind, Severity severity, String text, String advice) {
   /** Causes come before their effects. {@code docs/how-to/operating.md} explains each kind. */
   public enum Kind {
+    RESTORING(
+        Severity.INFO,
+        "Wait. Repeat the command of the restore to see its progress and its errors."),
     LEADER_LACKS_RECORDS(
         Severity.CRITICAL,
         "The leader probably runs on an old copy of its directory. Stop it, and see 'A leader lacks committed records' in docs/how-to/operating.md."),
@@ -71,6 +74,12 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     MACHINE_DIVERGED(
         Severity.WARNING,
         "The node has taken the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
+    BACKUP_OVERDUE(
+        Severity.WARNING,
+        "Check the store, and end transactions that hang. All partitions need a leader. 'tidemark backup' shows what a backup waits for."),
+    RESTORE_UNFINISHED(
+        Severity.WARNING,
+        "Check the restored data, and raise the retention of old records that you need. Then run 'tidemark restore --finish'."),
     GROUP_STALLED(
         Severity.WARNING,
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),

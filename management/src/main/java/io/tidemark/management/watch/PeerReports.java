@@ -106,6 +106,11 @@ final class PeerReports implements NodeObserver {
     own.silent(
         peers.keySet().stream().filter(it -> peers.get(it).contact() == Contact.SILENT).toList());
     return new ClusterView(
-        node.brokerId(), image, report.broker().controller(), report.broker().voters(), peers);
+        node.brokerId(),
+        image,
+        report.broker().controller(),
+        report.broker().voters(),
+        peers,
+        System.currentTimeMillis());
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerStatus;
+import io.tidemark.common.BackupStatus;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.machine.MachinesStatus;
@@ -36,6 +37,8 @@ import org.junit.jupiter.api.Test;
 
 /** Each fault is named as itself, and as nothing else. Node 1 looks; most faults are on node 3. */
 class StatusTest {
+  private static final long NOW_MS = 1_800_000_000_000L;
+
   private static final PartitionId ORDERS = new PartitionId(new UUID(1, 1), 0);
   private static final PartitionId SHOWS = new PartitionId(new UUID(1, 2), 0);
   private static final Disk SOUND = new Disk("/data", 500, 1_000, false, 1, null);
@@ -87,11 +90,23 @@ class StatusTest {
   }
 
   private ClusterView view() {
-    return new ClusterView(1, image, controller, voters, peers);
+    return new ClusterView(1, image, controller, voters, peers, NOW_MS);
   }
 
   private Status status() {
     return Status.of(view(), stalled, new History(), List.of());
+  }
+
+  @Test
+  void an_old_backup_and_an_unfinished_restore_are_problems() {
+    apply(
+        new MetadataRecord.BackupsChanged(
+            new BackupStatus(1, NOW_MS - 1_200_000, 900_000, 0, "no bucket")));
+    assertOnly(Kind.BACKUP_OVERDUE, "for 20 min: no bucket");
+
+    apply(new MetadataRecord.BackupsChanged(new BackupStatus(1, NOW_MS - 60_000, 900_000, 0, "")));
+    apply(new MetadataRecord.TopicRestored(ORDERS.topicId(), false));
+    assertOnly(Kind.RESTORE_UNFINISHED, "wait in 1 topic");
   }
 
   private void assertOnly(Kind kind, String text) {

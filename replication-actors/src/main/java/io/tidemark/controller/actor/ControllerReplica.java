@@ -16,6 +16,7 @@ import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.Decision;
 import io.tidemark.controller.QuorumRequests;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.LogSnapshot;
@@ -59,6 +60,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -100,6 +102,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   /** This node is about to stop, so another one should lead. */
   public record Resign() implements ReplicaMessage.Local {}
 
+  /** A decision that the actor for backups wants. That of an earlier epoch gets no answer. */
+  public record Decide(
+      ActorRef<BackupMessage> sender, Decision decision, Consumer<ControllerResponse> answer)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
   private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
 
   private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
@@ -111,6 +118,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   /**
    * @param broker receives each new metadata image, and changes of the controller
    * @param voters receives the voters with each new image; must not block
+   * @param backups creates the actor for backups, for this controller
    */
   public record Setup(
       QuorumMember member,
@@ -119,7 +127,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
       LogAccess.Place place,
       MemberDirectory directory,
       ActorRef<BrokerMessage> broker,
-      BiConsumer<List<Voter>, MetadataImage> voters) {}
+      BiConsumer<List<Voter>, MetadataImage> voters,
+      Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> backups) {}
 
   private static final Duration CONTROLLER_TICK = Duration.ofMillis(50);
   private static final Duration HEALING_TICK = Duration.ofMillis(250);
@@ -138,6 +147,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
   private final CommittedMetadata metadata;
   private final ControllerActivation activation;
   private final ClusterCheck cluster;
+  private final BackupChild backups;
 
   private ControllerReplica(
       ActorContext<ReplicaMessage> context,
@@ -161,6 +171,11 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             PartitionReplica.persistenceId(PartitionId.METADATA, setup.member().self()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
     this.metadata = new CommittedMetadata(context, quorum, log, applied, this::imageChanged);
+    this.backups =
+        new BackupChild(
+            context,
+            setup.backups(),
+            () -> new BackupMessage.Metadata(metadata.image(), quorum.voters().size()));
     this.gate =
         new DirectoryGate(
             setup.member(), setup.directory(), quorum::log, metadata::image, transport);
@@ -190,6 +205,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
             m -> run(new QuorumInput.Answered(m.requestId(), m.response())))
         .onMessage(WrappedLogNotice.class, this::onLogNotice)
         .onMessage(ReplicaMessage.ControllerAsk.class, this::onControllerAsk)
+        .onMessage(Decide.class, this::onDecide)
+        .onMessage(BackupChild.Stopped.class, this::onBackupsStopped)
         .onMessage(TimePassed.class, this::onTimePassed)
         .onMessage(ControllerTick.class, m -> control(new ControllerInput.Tick()))
         .onMessage(CommittedMetadata.ReadCompleted.class, this::onMetadataRead)
@@ -293,6 +310,8 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     QuorumRequests.Route route = QuorumRequests.route(ask.request(), view);
     if (route instanceof QuorumRequests.ToController) {
       control(new ControllerInput.Requested(token, ask.request()));
+    } else if (route instanceof QuorumRequests.ToBackups backup) {
+      backups.ask(backup.task(), pendingRequests.take(token)::accept);
     } else if (route instanceof QuorumRequests.ChangeVoters voters) {
       run(new QuorumInput.VoterChangeRequested(token, voters.change()));
     } else if (route instanceof QuorumRequests.Resign resign) {
@@ -306,6 +325,19 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     } else {
       throw new IllegalArgumentException("unknown route " + route);
     }
+    return this;
+  }
+
+  private Behavior<ReplicaMessage> onDecide(Decide decide) {
+    return backups.isCurrent(decide.sender())
+        ? control(
+            new ControllerInput.Decide(
+                pendingRequests.remember(decide.answer()), decide.decision()))
+        : this;
+  }
+
+  private Behavior<ReplicaMessage> onBackupsStopped(BackupChild.Stopped stopped) {
+    backups.stopped(stopped);
     return this;
   }
 
@@ -477,6 +509,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     timers.startTimerWithFixedDelay(new HealingTick(), HEALING_TICK);
     logger.info("broker {} is the active controller in epoch {}", self, activated.epoch());
     control(activated);
+    backups.start();
     notifyBroker(self);
   }
 
@@ -484,6 +517,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     if (activation.lostLeadership()) {
       timers.cancel(new ControllerTick());
       timers.cancel(new HealingTick());
+      backups.stop();
       control(new ControllerInput.Deactivated());
     }
   }
@@ -492,6 +526,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
     setup.voters().accept(quorum.voters(), change.after());
     setup.broker().tell(new VotersKnown(quorum.voters()));
     setup.broker().tell(new ImageChanged(change));
+    backups.metadataChanged();
   }
 
   private void notifyBroker(int leader) {

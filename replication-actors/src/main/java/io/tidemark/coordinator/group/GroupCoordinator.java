@@ -5,6 +5,7 @@ import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.StateMachine;
 import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupRequests;
 import io.tidemark.protocol.GroupResponse;
@@ -130,6 +131,11 @@ public final class GroupCoordinator
   @Override
   public void topicsChanged(Map<String, TopicPartitions> topics) {
     groups.topicsChanged(topics, leads);
+  }
+
+  @Override
+  public void restoreChanged(TopicRestore restore) {
+    groups.expires = !restore.kept();
   }
 
   @Override

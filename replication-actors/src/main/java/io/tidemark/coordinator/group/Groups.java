@@ -48,6 +48,9 @@ final class Groups {
   private Map<String, TopicPartitions> topics = Map.of();
   private long lastVersion;
 
+  /** False until a restore is finished. */
+  boolean expires = true;
+
   /** All versions that this coordinator assigns are higher. */
   private long versionsFrom;
 
@@ -445,7 +448,8 @@ final class Groups {
             ? Math.min(EMPTY_RETENTION_MS, settings.offsetsRetentionMs())
             : settings.offsetsRetentionMs();
     // Waiting records of the group would otherwise be read after its deletion.
-    boolean expired = timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
+    boolean expired =
+        expires && timeMs - group.idleSinceMs >= retentionMs && !queued.contains(group.id);
     if (expired) {
       log.accept(() -> new GroupExpired(epoch, group.id));
     }

@@ -6,6 +6,7 @@ import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.CoordinatorSettings;
 import io.tidemark.coordinator.StateMachine;
 import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.TransactionRequest;
@@ -43,6 +44,7 @@ public final class TransactionCoordinator
   private long spareId = -1;
 
   private boolean askedForId;
+  private TopicRestore restore = TopicRestore.NONE;
   private long now;
 
   /** In ms since the epoch, as of the last tick; −1 before the first one. */
@@ -83,7 +85,16 @@ public final class TransactionCoordinator
   }
 
   @Override
+  public void restoreChanged(TopicRestore newer) {
+    restore = newer;
+  }
+
+  @Override
   public void lead(long firstOffset, long at) {
+    store
+        .all()
+        .values()
+        .forEach(it -> it.predatesRestore = restore.fences(it.current.producerId()));
     store.busy().stream().filter(it -> it.state().isPrepared()).forEach(markers::send);
   }
 
@@ -98,6 +109,8 @@ public final class TransactionCoordinator
           known == null
               ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown")
               : described(List.of(known)));
+    } else if (restore.fences(TransactionRules.producerOf(request).producerId())) {
+      answer.accept(refused(ErrorCode.PRODUCER_FENCED, TopicRestore.FENCED));
     } else {
       decide(new Call(request, answer, now + MAX_WAIT_NANOS));
     }

@@ -45,6 +45,9 @@ final class TransactionMetadata {
 
   long updatedMs;
 
+  /** Whether the current identity is from a backup. Its producer may have later epochs. */
+  boolean predatesRestore;
+
   TransactionMetadata(String id) {
     this.id = id;
   }
@@ -77,7 +80,7 @@ final class TransactionMetadata {
 
   /** Returns whether {@link #nextEpoch} needs a new producer ID. */
   boolean isExhausted() {
-    return current.producerId() < 0 || current.epoch() >= MAX_EPOCH;
+    return current.producerId() < 0 || current.epoch() >= MAX_EPOCH || predatesRestore;
   }
 
   void nextEpoch(LongSupplier producerIds) {
@@ -87,6 +90,7 @@ final class TransactionMetadata {
         isExhausted()
             ? new Identity(ProducerIds.of(principal, producerIds.getAsLong()), (short) 0)
             : current.next();
+    predatesRestore = false;
   }
 
   /** The rest of the ID and the epoch stay, so no identity is ever given twice. */
@@ -103,7 +107,8 @@ final class TransactionMetadata {
   }
 
   boolean isOverdue(long wallClockMs) {
-    return state == TransactionState.ONGOING && wallClockMs - startedMs >= owner.timeoutMs();
+    return state == TransactionState.ONGOING
+        && (predatesRestore || wallClockMs - startedMs >= owner.timeoutMs());
   }
 
   /** The answer to a producer that is not the current one. */

@@ -60,6 +60,16 @@ final class TransactionRules {
     throw new IllegalArgumentException("unknown request " + request);
   }
 
+  /** The sender of a request that {@link #decide} takes. */
+  static TransactionalProducer producerOf(TransactionRequest request) {
+    if (request instanceof InitProducer init) {
+      return init.producer();
+    }
+    return request instanceof AddPartitions add
+        ? add.producer()
+        : ((EndTransaction) request).producer();
+  }
+
   private TransactionResponse validate(InitProducer init, boolean isNew) {
 
     if (init.timeoutMs() <= 0 || init.timeoutMs() > InitProducer.MAX_TIMEOUT_MS) {

@@ -14,6 +14,7 @@ import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
+import io.tidemark.cut.Catalogs;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.compaction.CleanerProgress;
@@ -99,6 +100,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * @param names readable names of partitions
    * @param gate checks each request from outside
    * @param archive null without an object store
+   * @param backups the stores from which replicas are restored
    */
   public record Node(
       int self,
@@ -110,7 +112,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       ActorRef<BrokerMessage> broker,
       Function<PartitionId, String> names,
       RequestGate gate,
-      NodeArchive archive) {}
+      NodeArchive archive,
+      Catalogs backups) {}
 
   private static final Duration WITHOUT_RECORDS = Duration.ofSeconds(1);
   private static final ExpireCache EXPIRE_CACHE = new ExpireCache();
@@ -126,6 +129,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final PendingRequests pendingRequests;
   private final FetchResponder reads;
   private final ArchiveAccess archive;
+  private final BackupReads backup;
   private final DeadlineTimer deadline;
   private final ReplicaOffsets offsets;
   private final DelayedWakeUps wakeUps;
@@ -153,6 +157,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.wakeUps = new DelayedWakeUps(core);
     this.channels = DataChannels.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
+    this.backup = new BackupReads(node.backups(), partition);
 
     this.deadline = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
     this.controllerAnswers =
@@ -222,6 +227,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .onMessage(CheckRetention.class, this::onCheckRetention)
         .onMessage(CheckCompaction.class, this::onCheckCompaction)
         .onMessage(CleanerStepped.class, this::onCleanerStepped)
+        .onMessage(BackupReads.Read.class, it -> run(it.input()))
         .onMessage(
             LocalReplicas.LimitCompaction.class,
             it -> run(new ReplicaInput.LimitCompaction(it.offset())))
@@ -512,6 +518,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       archive.run(use.task());
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
       archive.run(read);
+    } else if (effect instanceof ReplicaEffect.ReadBackup read) {
+      backup.read(read, log.diskFull(), getContext());
     } else if (effect instanceof ReplicaEffect.Report report) {
       report(report);
     } else if (effect instanceof ReplicaEffect.Answer answer) {

@@ -1,0 +1,27 @@
+package io.tidemark.backup;
+
+/**
+ * When the controller takes backups, and how long they stay. All times are in ms.
+ *
+ * @param enabled whether this node has a store. Without one, it can still restore
+ * @param overdueMs the last complete backup should not be older
+ * @param holdMs the longest hold of a high watermark in a small cluster. Other limits are multiples
+ */
+public record BackupSettings(
+    boolean enabled, long intervalMs, long retentionMs, long overdueMs, long holdMs) {
+
+  public static final long HOLD_MS = 200;
+
+  public static final String NO_STORE =
+      "backups are off; set tidemark.backup.url on all nodes to a directory or a bucket";
+
+  /** How long a leader may take to answer, and the pause after a failure. */
+  long timeoutMs() {
+    return 5 * holdMs;
+  }
+
+  /** The time for a round of requests to this many replicas. */
+  long roundMs(int replicas) {
+    return holdMs + replicas / 10;
+  }
+}

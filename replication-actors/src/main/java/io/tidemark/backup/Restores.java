@@ -1,0 +1,216 @@
+package io.tidemark.backup;
+
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.common.BackupProgress;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.BackupChanges;
+import io.tidemark.controller.Decision;
+import io.tidemark.cut.Cut;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.BackupTask;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.RestoreState;
+import io.tidemark.protocol.RestoreState.Phase;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Drives a restore through its phases, one step at a time. All progress is in the metadata and in
+ * the replicas' logs, so the next controller continues without a client.
+ */
+final class Restores {
+
+  private record Call(UUID id, BackupTask task) {}
+
+  private record Refused(UUID id, ControllerResponse response) {}
+
+  private final BackupPort port;
+  private final Rounds rounds;
+  private final BackupSettings settings;
+  private boolean busy;
+  private long stepAt;
+
+  /** The call whose restore has not begun yet; null for none. */
+  private Call wanted;
+
+  private Refused refused;
+  private Cut cut;
+  private Filling filling;
+  private String step = "";
+
+  /** Names a missing or damaged object; null for none. */
+  private String lost;
+
+  Restores(BackupPort port, Rounds rounds, BackupSettings settings) {
+    this.port = port;
+    this.rounds = rounds;
+    this.settings = settings;
+  }
+
+  private RestoreState state() {
+    return port.image().backups().restore();
+  }
+
+  boolean isIdle() {
+    return wanted == null && !busy && !state().running();
+  }
+
+  ControllerResponse answer(UUID id, BackupTask task) {
+    RestoreState state = state();
+    if (refused != null && refused.id().equals(id)) {
+      return refused.response();
+    }
+    if (isFor(task, state) && state.phase() == Phase.OPEN) {
+      return Answers.done(
+          List.of(state.backup()), filling == null ? 0 : filling.progress("").total());
+    }
+    if (isFor(task, state) && lost != null) {
+      return new ControllerResponse.Failed(
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          lost
+              + ". The restore continues when the object is back; repeat this call to wait for it");
+    }
+    if (state.running() ? !isFor(task, state) : wanted != null && !wanted.task().equals(task)) {
+      return new ControllerResponse.Failed(
+          ErrorCode.INVALID_REQUEST, "another restore is running; wait for its end");
+    }
+    if (!state.running()) {
+      step = wanted == null ? "looking for the backup" : step;
+      wanted = new Call(id, task);
+    }
+    return Answers.running(
+        state.phase() == Phase.FILLING && filling != null
+            ? filling.progress(step)
+            : new BackupProgress(step, 0, 0));
+  }
+
+  private boolean isFor(BackupTask task, RestoreState state) {
+    return state.phase() != Phase.NONE
+        && state.url().equals(task.url())
+        && state.askedMs() == task.timeMs()
+        && (task.clusterId() == null || task.clusterId().equals(state.backup().clusterId()))
+        && state.copy().topic().equals(task.topic())
+        && state.copy().newName().equals(task.newName())
+        && (state.whole() || hasRestored(task.newName()));
+  }
+
+  private boolean hasRestored(String name) {
+    Topic topic = port.image().topicsByName().get(name);
+    return topic != null && port.image().backups().topics().containsKey(topic.id());
+  }
+
+  void step() {
+    RestoreState state = state();
+    if (isIdle() || busy || port.nowMs() < stepAt || port.image().clusterId() == null) {
+      return;
+    }
+    busy = true;
+    if (!state.running()) {
+      begin(wanted);
+      return;
+    }
+    wanted = null;
+    if (cut == null) {
+      port.offload(it -> it.cutOf(state), this::read, this::storeFailed);
+    } else if (state.phase() == Phase.CHECKING) {
+      check(true, data -> decide(BackupChanges.checked(cut, data == null)));
+    } else if (state.phase() == Phase.CREATING) {
+      decide(BackupChanges.create(cut, port.voters()));
+    } else if (port.image().backups().topics().containsValue(true)) {
+      filling = filling == null ? new Filling(port, rounds, settings, cut) : filling;
+      filling.step(this::polled);
+    } else {
+      port.report(
+          false,
+          "The backup of %s is restored. Retention and compaction of its topics wait until you finish the restore"
+              .formatted(state.backup().time()));
+      decide(BackupChanges.opened());
+    }
+  }
+
+  private void begin(Call call) {
+    UUID own = port.image().clusterId();
+    filling = null;
+    lost = null;
+    ControllerResponse refusal =
+        call.task().topic().isEmpty() ? BackupChanges.refuseRestore(port.image()) : null;
+    if (refusal != null) {
+      refuse(refusal);
+      return;
+    }
+    port.offload(
+        catalogs -> BackupChoice.of(call.task(), own, settings.enabled(), catalogs),
+        choice -> {
+          cut = choice.cut();
+          if (!choice.restore().whole()) {
+            decide(BackupChanges.copy(cut, choice.restore(), call.id(), port.voters()));
+            return;
+          }
+          // This first check keeps a mistaken call from stopping the writes of a cluster in use.
+          check(
+              false,
+              data -> {
+                if (data == null) {
+                  decide(BackupChanges.seal(choice.restore()));
+                } else {
+                  refuse(BackupChanges.notEmpty(data));
+                }
+              });
+        },
+        failure -> refuse(Answers.failed(failure)));
+  }
+
+  private void check(boolean sealed, Consumer<String> found) {
+    new EmptyCheck(
+            port.image(),
+            sealed,
+            found,
+            why -> pause("checking that the cluster is empty; " + why, settings.holdMs()))
+        .start(rounds, settings.timeoutMs());
+  }
+
+  private void decide(Decision decision) {
+    port.decide(
+        decision,
+        answer -> {
+          if (!(answer instanceof ControllerResponse.Failed failed)) {
+            wanted = null;
+            pause("creating the topics", 0);
+          } else if (wanted != null && !failed.error().isRetriable()) {
+            refuse(failed);
+          } else {
+            pause("waiting, because " + failed.message(), settings.holdMs());
+          }
+        });
+  }
+
+  private void refuse(ControllerResponse response) {
+    refused = new Refused(wanted.id(), response);
+    wanted = null;
+    cut = null;
+    busy = false;
+  }
+
+  private void read(Cut found) {
+    cut = found;
+    lost = null;
+    busy = false;
+  }
+
+  private void storeFailed(RuntimeException failure) {
+    lost = failure instanceof ObjectStoreException it && !it.isLost() ? null : failure.getMessage();
+    pause("retrying, because " + failure.getMessage(), settings.timeoutMs());
+  }
+
+  private void polled(Filling.Poll poll) {
+    lost = poll.lost();
+    pause(poll.step(), poll.pauseMs());
+  }
+
+  private void pause(String reason, long ms) {
+    step = Answers.shortened(reason);
+    stepAt = port.nowMs() + ms;
+    busy = false;
+  }
+}

@@ -1,0 +1,126 @@
+package io.tidemark.backup;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.BackupResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Asks many replicas at once, and collects their answers. */
+final class Rounds {
+
+  /**
+   * @param broker −1 for a partition without a leader
+   */
+  record Question(int broker, ReplicaRequest<?> request) {
+
+    static Question toLeader(
+        PartitionId id, MetadataImage image, BackupRequest.Kind kind, long value) {
+      PartitionState state = image.partition(id);
+      return new Question(state.leader(), new BackupRequest(id, state.leaderEpoch(), kind, value));
+    }
+  }
+
+  private final class Round<A extends ReplicaResponse> {
+    private final long firstId = nextRequestId;
+    private final List<Question> questions;
+    private final Class<A> type;
+    private final Consumer<List<A>> done;
+    private final List<A> answers;
+    private final long deadline;
+    private int missing;
+
+    Round(List<Question> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+      this.questions = questions;
+      this.type = type;
+      this.done = done;
+      this.answers = new ArrayList<>(Collections.nCopies(questions.size(), null));
+      this.missing = questions.size();
+      this.deadline = port.nowMs() + timeoutMs;
+    }
+
+    void answered(long requestId, ReplicaResponse response) {
+      long index = requestId - firstId;
+      if (index >= 0 && index < answers.size() && answers.get((int) index) == null) {
+        answers.set((int) index, type.cast(response));
+        missing--;
+      }
+    }
+
+    void end() {
+      for (int i = 0; i < questions.size() && missing > 0; i++) {
+        String reason = "broker %d does not answer".formatted(questions.get(i).broker());
+        answered(
+            firstId + i, questions.get(i).request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
+      }
+      done.accept(answers);
+    }
+  }
+
+  private final BackupPort port;
+  private final List<Round<?>> rounds = new ArrayList<>();
+  private long nextRequestId;
+
+  Rounds(BackupPort port) {
+    this.port = port;
+  }
+
+  /**
+   * @param done gets an answer for each question, in their order. A missing one is an error
+   */
+  <A extends ReplicaResponse> void ask(
+      List<Question> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+    Round<A> round = new Round<>(questions, type, timeoutMs, done);
+    rounds.add(round);
+    for (Question question : questions) {
+      long id = nextRequestId++;
+      if (question.broker() == PartitionState.NO_LEADER) {
+        round.answered(
+            id, question.request().refused(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
+      } else {
+        port.send(question.broker(), id, question.request());
+      }
+    }
+    endRounds();
+  }
+
+  void answered(long requestId, ReplicaResponse response) {
+    rounds.forEach(it -> it.answered(requestId, response));
+    endRounds();
+  }
+
+  /** Ends those that have all answers, or whose time is up. */
+  void endRounds() {
+    for (Round<?> round : List.copyOf(rounds)) {
+      if ((round.missing == 0 || port.nowMs() >= round.deadline) && rounds.remove(round)) {
+        round.end();
+      }
+    }
+  }
+
+  /** Names the first partition with an error, and says why; null when there is none. */
+  static String problemOf(
+      List<PartitionId> asked, List<BackupResponse> answers, MetadataImage image) {
+    for (int i = 0; i < asked.size(); i++) {
+      BackupResponse answer = answers.get(i);
+      if (answer.error() != ErrorCode.NONE) {
+        return "%s: %s"
+            .formatted(
+                image.nameOf(asked.get(i)),
+                answer.error() == ErrorCode.REQUEST_TIMED_OUT
+                        || answer.error() == ErrorCode.LEADER_NOT_AVAILABLE
+                        || answer.error() == ErrorCode.OFFSET_NOT_AVAILABLE
+                    ? answer.message()
+                    : "its leader is changing");
+      }
+    }
+    return null;
+  }
+}

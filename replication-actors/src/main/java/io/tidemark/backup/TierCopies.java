@@ -1,0 +1,115 @@
+package io.tidemark.backup;
+
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.ObjectName;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.cut.Catalogs;
+import io.tidemark.cut.RestoredLog;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.RestoreState;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * Copies the old records of restored tiered topics to the new cluster's own folders, because the
+ * backup's may expire. It begins when a topic's replicas are complete, so it sees each object that
+ * they rely on.
+ */
+final class TierCopies {
+
+  private static final int AT_ONCE = 4;
+
+  private record Work(UUID topicId, Function<Catalogs, List<Work>> run) {}
+
+  private final BackupPort port;
+  private final RestoreState restore;
+  private final UUID own;
+  private final Deque<Work> queue = new ArrayDeque<>();
+
+  /** How much work of each topic waits or runs. */
+  private final Map<UUID, Integer> unfinished = new HashMap<>();
+
+  private int running;
+  private RuntimeException failure;
+
+  TierCopies(BackupPort port, RestoreState restore) {
+    this.port = port;
+    this.restore = restore;
+    this.own = port.image().clusterId();
+  }
+
+  /** Starts or continues the topic's copies, and returns whether all are done. */
+  boolean haveCopied(Topic topic) {
+    if (unfinished.putIfAbsent(topic.id(), topic.partitions()) == null) {
+      for (int i = 0; i < topic.partitions(); i++) {
+        PartitionId id = new PartitionId(topic.id(), i);
+        queue.add(new Work(topic.id(), catalogs -> copiesOf(id, catalogs)));
+      }
+    }
+    start();
+    return unfinished.get(topic.id()) == 0;
+  }
+
+  private List<Work> copiesOf(PartitionId id, Catalogs catalogs) {
+    Set<ObjectName> copied = Set.copyOf(ArchivedLog.list(catalogs.at("").folder(own, id)).names());
+    return new RestoredLog(catalogs, restore, id)
+        .remote().stream()
+            .filter(it -> !copied.contains(it))
+            .map(name -> new Work(id.topicId(), it -> copy(id, name, it)))
+            .toList();
+  }
+
+  private List<Work> copy(PartitionId id, ObjectName name, Catalogs catalogs) {
+    PartitionFolder from = catalogs.at(restore.url()).folder(restore.backup().clusterId(), id);
+    PartitionFolder to = catalogs.at("").folder(own, id);
+    if (from.store().equals(to.store())) {
+      from.copyTo(name, to);
+    } else {
+      to.store()
+          .put(
+              to.path() + name,
+              List.of(from.store().get(from.path() + name, 0, Integer.MAX_VALUE)));
+    }
+    return List.of();
+  }
+
+  /** Failed work waits for the next poll. */
+  private void start() {
+    for (; running < AT_ONCE && !queue.isEmpty(); running++) {
+      Work work = queue.remove();
+      port.offload(
+          work.run(),
+          more -> {
+            running--;
+            failure = null;
+            queue.addAll(more);
+            unfinished.merge(work.topicId(), more.size() - 1, Integer::sum);
+            start();
+          },
+          failed -> {
+            running--;
+            failure = failed;
+            queue.add(work);
+          });
+    }
+  }
+
+  String step() {
+    return failure == null
+        ? "copying the objects of tiered topics; %d are left".formatted(queue.size() + running)
+        : "retrying, because " + failure.getMessage();
+  }
+
+  /** Names a missing object; null for none. */
+  String lost() {
+    return failure instanceof ObjectStoreException it && it.isLost() ? it.getMessage() : null;
+  }
+}

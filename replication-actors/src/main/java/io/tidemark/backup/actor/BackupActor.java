@@ -1,0 +1,162 @@
+package io.tidemark.backup.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.backup.BackupCore;
+import io.tidemark.backup.BackupPort;
+import io.tidemark.backup.BackupSettings;
+import io.tidemark.controller.Decision;
+import io.tidemark.controller.actor.BackupMessage;
+import io.tidemark.controller.actor.ControllerReplica;
+import io.tidemark.cut.Catalogs;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.replica.actor.BackgroundLog;
+import io.tidemark.replica.actor.BackupReads;
+import io.tidemark.replica.actor.RemoteReplicas;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The actor around a {@link BackupCore}. It is a child of the active controller. */
+public final class BackupActor extends AbstractBehavior<BackupMessage> implements BackupPort {
+
+  private static final Duration TICK = Duration.ofMillis(100);
+
+  /** The parts of the node. */
+  public record Setup(BackupSettings settings, Catalogs catalogs, RemoteReplicas replicas) {}
+
+  private record Tick() implements BackupMessage, DeadLetterSuppression {}
+
+  private record Callback(Runnable action) implements BackupMessage, DeadLetterSuppression {}
+
+  private record Answered(ReplicaMessage.Reply reply)
+      implements BackupMessage, DeadLetterSuppression {}
+
+  private final Setup setup;
+  private final ActorRef<ReplicaMessage> controller;
+  private final TimerScheduler<BackupMessage> timers;
+  private final ActorRef<ReplicaMessage.Reply> replies;
+  private final ActorRef<BackupMessage> self = getContext().getSelf();
+  private final BackgroundLog logger = new BackgroundLog(getContext());
+  private final long origin = System.nanoTime();
+  private BackupMessage.Metadata metadata;
+  private BackupCore core;
+
+  private BackupActor(
+      ActorContext<BackupMessage> context,
+      TimerScheduler<BackupMessage> timers,
+      Setup setup,
+      ActorRef<ReplicaMessage> controller) {
+    super(context);
+    context.setLoggerName(BackupActor.class);
+    this.setup = setup;
+    this.timers = timers;
+    this.controller = controller;
+    this.replies = context.messageAdapter(ReplicaMessage.Reply.class, Answered::new);
+  }
+
+  public static Behavior<BackupMessage> create(Setup setup, ActorRef<ReplicaMessage> controller) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(timers -> new BackupActor(context, timers, setup, controller)));
+  }
+
+  @Override
+  public Receive<BackupMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(
+            Answered.class,
+            it -> run(() -> core.answered(it.reply().requestId(), it.reply().response())))
+        .onMessage(Callback.class, it -> run(it.action()))
+        .onMessage(Tick.class, it -> run(() -> {}))
+        .onMessage(BackupMessage.Metadata.class, it -> run(() -> metadataChanged(it)))
+        .onMessage(
+            BackupMessage.Asked.class,
+            it -> run(() -> it.answer().accept(core.asked(it.request()))))
+        .build();
+  }
+
+  private void metadataChanged(BackupMessage.Metadata newer) {
+    metadata = newer;
+    core = core == null ? new BackupCore(setup.settings(), this) : core;
+  }
+
+  private Behavior<BackupMessage> run(Runnable input) {
+    input.run();
+    core.step();
+    if (!core.isIdle() && !timers.isTimerActive(new Tick())) {
+      timers.startSingleTimer(new Tick(), TICK);
+    }
+    return this;
+  }
+
+  @Override
+  public MetadataImage image() {
+    return metadata.image();
+  }
+
+  @Override
+  public int voters() {
+    return metadata.voters();
+  }
+
+  @Override
+  public long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - origin);
+  }
+
+  @Override
+  public long wallClockMs() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    setup.replicas().ask(broker, new ReplicaMessage.Ask(requestId, request, replies));
+  }
+
+  @Override
+  public void decide(Decision decision, Consumer<ControllerResponse> answer) {
+    controller.tell(
+        new ControllerReplica.Decide(
+            self, decision, it -> self.tell(new Callback(() -> answer.accept(it)))));
+  }
+
+  @Override
+  public <T> void offload(
+      Function<Catalogs, T> work, Consumer<T> done, Consumer<RuntimeException> failed) {
+    getContext()
+        .getSystem()
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig(BackupReads.DISPATCHER))
+        .execute(
+            () -> {
+              try {
+                T result = work.apply(setup.catalogs());
+                self.tell(new Callback(() -> done.accept(result)));
+              } catch (RuntimeException e) {
+                self.tell(new Callback(() -> failed.accept(e)));
+              }
+            });
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    if (warning) {
+      logger.warn(message);
+    } else {
+      logger.info(message);
+    }
+  }
+}

@@ -1,0 +1,296 @@
+package io.tidemark.controller;
+
+import static io.tidemark.controller.Refusal.refuse;
+
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.cut.Cut;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.RestoreState;
+import io.tidemark.protocol.RestoreState.Phase;
+import io.tidemark.protocol.SettingsOwner;
+import io.tidemark.protocol.TopicName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** The changes of the metadata for backups and restores. Each one is safe to repeat. */
+public final class BackupChanges {
+
+  /** Above all elections that the backup's cluster has had since. Its readers get truncated. */
+  static final int EPOCH_LEAP = 1 << 20;
+
+  private static final long PRODUCER_ID_LEAP = 1L << 32;
+
+  /** A batch ends after this many records, or after the topic that has exceeded them. */
+  private static final int BATCH_RECORDS = 500;
+
+  private static final ControllerResponse DONE = new ControllerResponse.Done(ErrorCode.NONE);
+  private static final ControllerResponse CHANGED =
+      refuse(ErrorCode.LEADER_NOT_AVAILABLE, "a leader, a topic or a setting has just changed");
+
+  private BackupChanges() {}
+
+  public static Decision report(BackupStatus status) {
+    return changes -> {
+      changes.add(new MetadataRecord.BackupsChanged(status));
+      return DONE;
+    };
+  }
+
+  /**
+   * Succeeds if the leaders that a cut has asked were the only ones. The committed record proves
+   * that no other controller has elected others.
+   */
+  public static Decision confirmCut(MetadataImage asked, BackupStatus status) {
+    return changes -> {
+      MetadataImage now = changes.image();
+      boolean isSame =
+          asked.topicsByName().equals(now.topicsByName())
+              && asked.acls().all().equals(now.acls().all())
+              && asked.settings().equals(now.settings())
+              && asked.partitions().keySet().stream()
+                  .allMatch(
+                      it -> asked.partition(it).leaderEpoch() == now.partition(it).leaderEpoch());
+      return isSame ? report(status).decide(changes) : CHANGED;
+    };
+  }
+
+  /** Null if the metadata allows a restore of the whole cluster. */
+  public static ControllerResponse refuseRestore(MetadataImage image) {
+    // The backup's logs may know the same ID, and would drop this producer's batches as retries.
+    return image.nextProducerId() > 0 || !image.backups().topics().isEmpty()
+        ? notEmpty("producers have used it, or it was restored before")
+        : null;
+  }
+
+  public static ControllerResponse notEmpty(String reason) {
+    return refuse(
+        ErrorCode.INVALID_REQUEST,
+        "cannot restore into this cluster, because %s. Nothing was changed. Start nodes with empty directories, and no clients; or restore one topic under a new name",
+        reason);
+  }
+
+  /** Begins the restore of a whole cluster. */
+  public static Decision seal(RestoreState restore) {
+    return changes -> {
+      ControllerResponse refusal = refuseRestore(changes.image());
+      return refusal != null ? refusal : enter(restore, Phase.CHECKING, changes);
+    };
+  }
+
+  /** Ends the check of a sealed cluster: the restore goes on, or never began. */
+  public static Decision checked(Cut cut, boolean isEmpty) {
+    return changes -> {
+      RestoreState restore = changes.image().backups().restore();
+      if (restore.phase() != Phase.CHECKING) {
+        return DONE;
+      }
+      if (!isEmpty || refuseRestore(changes.image()) != null) {
+        return enter(restore, Phase.NONE, changes);
+      }
+      long firstId = cut.metadata().nextProducerId() + PRODUCER_ID_LEAP;
+      changes.add(new MetadataRecord.ProducerIdsGiven(firstId));
+      changes.add(new MetadataRecord.RestoreChanged(restore.in(Phase.CREATING, firstId)));
+      return DONE;
+    };
+  }
+
+  /**
+   * Adds the next settings, ACLs and topics that the cluster lacks. Settings that it has stay. An
+   * empty topic gives way to the backup's, because offsets and transactions name topics by ID.
+   *
+   * @param voters the topics wait for as many brokers, if they need them
+   */
+  public static Decision create(Cut cut, int voters) {
+    return changes -> {
+      if (changes.image().backups().restore().phase() != Phase.CREATING) {
+        return DONE;
+      }
+      addSettings(cut.metadata(), changes);
+      for (Topic topic : cut.topics()) {
+        MetadataImage image = changes.image();
+        if (changes.records().size() >= BATCH_RECORDS) {
+          return DONE;
+        }
+        if (!image.topicsById().containsKey(topic.id())
+            && !image.deletedTopics().contains(topic.id())) {
+          ControllerResponse refusal = add(cut, topic, topic.name(), topic.id(), voters, changes);
+          if (refusal != null) {
+            return changes.isEmpty() ? refusal : DONE;
+          }
+        }
+      }
+      return changes.records().size() >= BATCH_RECORDS
+          ? DONE
+          : enter(changes.image().backups().restore(), Phase.FILLING, changes);
+    };
+  }
+
+  /** The settings of single brokers stay behind, because the brokers are others. */
+  private static void addSettings(MetadataImage source, MetadataBatchBuilder changes) {
+    List<MetadataRecord> records = new ArrayList<>();
+    MetadataImage image = changes.image();
+    source
+        .settings()
+        .all()
+        .forEach(
+            (owner, values) -> {
+              Map<String, String> merged = new TreeMap<>(values);
+              merged.putAll(image.settings().of(owner));
+              if ((owner.kind() != SettingsOwner.Kind.BROKER || owner.name().isEmpty())
+                  && !merged.equals(image.settings().of(owner))) {
+                records.add(new MetadataRecord.SettingsChanged(owner, merged));
+              }
+            });
+    source.acls().all().stream()
+        .filter(it -> !image.acls().all().contains(it))
+        .forEach(it -> records.add(new MetadataRecord.AclCreated(it)));
+    records.stream().limit(BATCH_RECORDS).forEach(changes::add);
+  }
+
+  /** Begins the restore of one topic under a new name. */
+  public static Decision copy(Cut cut, RestoreState restore, UUID newId, int voters) {
+    return changes -> {
+      MetadataImage image = changes.image();
+      Topic topic = cut.metadata().topicsByName().get(restore.copy().topic());
+      String name = restore.copy().newName();
+      if (TopicName.problemOf(name) != null) {
+        return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, "%s", TopicName.problemOf(name));
+      }
+      if (image.topicsByName().containsKey(name)) {
+        return refuse(
+            ErrorCode.TOPIC_ALREADY_EXISTS,
+            "topic '%s' already exists, and a restore never overwrites data; choose another name",
+            name);
+      }
+      if (image.topicsById().containsKey(newId)
+          || image.deletedTopics().contains(newId)
+          || newId.equals(PartitionId.METADATA.topicId())) {
+        return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was deleted during its restore", name);
+      }
+      ControllerResponse refusal = NewPartitions.refuseCount(name, 0, topic.partitions(), image);
+      refusal = refusal != null ? refusal : add(cut, topic, name, newId, voters, changes);
+      return refusal != null ? refusal : enter(restore, Phase.FILLING, changes);
+    };
+  }
+
+  /** Adds a topic without leaders, and returns null; or refuses it. */
+  private static ControllerResponse add(
+      Cut cut, Topic topic, String name, UUID id, int voters, MetadataBatchBuilder changes) {
+    List<PartitionState> states =
+        cut.metadata().partitionsOf(topic.name()).stream().map(cut.metadata()::partition).toList();
+    int wanted = states.stream().mapToInt(PartitionState::replicationFactor).max().orElseThrow();
+    int brokers = changes.image().activeBrokers().size();
+    if (brokers < Math.min(wanted, voters)) {
+      return refuse(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s' needs %d replicas, but only %d brokers are registered",
+          name,
+          Math.min(wanted, voters),
+          brokers);
+    }
+    NewPartitions partitions =
+        new NewPartitions(name, states.size(), Math.min(wanted, brokers), List.of());
+    ControllerResponse refusal = partitions.refusal(changes.image());
+    if (refusal != null) {
+      return refusal;
+    }
+    Topic empty = changes.image().topicsByName().get(name);
+    if (empty != null) {
+      changes.add(new MetadataRecord.TopicDeleted(empty.id()));
+    }
+    changes.add(new MetadataRecord.TopicCreated(name, id, topic.configs(), topic.defaults()));
+    changes.add(new MetadataRecord.TopicRestored(id, true));
+    List<List<Integer>> placed = partitions.placement(id, changes.image());
+    for (int i = 0; i < placed.size(); i++) {
+      int epoch = states.get(i).leaderEpoch() + EPOCH_LEAP;
+      changes.add(
+          new MetadataRecord.PartitionChanged(
+              new PartitionId(id, i),
+              new PartitionState(
+                  placed.get(i), List.of(), List.of(), PartitionState.NO_LEADER, epoch, 0, false)));
+    }
+    return null;
+  }
+
+  /** The replicas that must be complete before their partition gets a leader. */
+  public static List<Integer> liveReplicas(PartitionId partition, MetadataImage image) {
+    PartitionState state = image.partition(partition);
+    return state.replicas().stream()
+        .filter(it -> image.brokers().get(it).eligible() && !state.offline().contains(it))
+        .toList();
+  }
+
+  /**
+   * Elects the first leaders of a restored topic.
+   *
+   * @param asked all its live replicas have reported a complete log since. A restart or a failed
+   *     log changes the metadata, and voids those reports
+   */
+  public static Decision open(Topic topic, MetadataImage asked) {
+    return changes -> {
+      MetadataImage image = changes.image();
+      List<PartitionId> partitions = asked.partitionsOf(topic.name());
+      if (!image.brokers().equals(asked.brokers())
+          || !partitions.stream().allMatch(it -> asked.partition(it).equals(image.partition(it)))) {
+        return CHANGED;
+      }
+      changes.add(new MetadataRecord.TopicRestored(topic.id(), false));
+      for (PartitionId id : partitions) {
+        Set<Integer> isr = Set.copyOf(liveReplicas(id, image));
+        changes.reelect(
+            id, (election, state) -> Optional.of(election.alter(trusted(state), isr, false)));
+      }
+      return DONE;
+    };
+  }
+
+  /** A forced recovery during the restore has ordered an unclean election, which is not needed. */
+  private static PartitionState trusted(PartitionState it) {
+    return new PartitionState(
+        it.replicas(),
+        it.isr(),
+        it.elr(),
+        it.leader(),
+        it.leaderEpoch(),
+        it.partitionEpoch(),
+        false,
+        it.adding(),
+        it.removing(),
+        it.offline(),
+        0,
+        it.pinned());
+  }
+
+  /** Ends a restore whose topics all have leaders, or were deleted. */
+  public static Decision opened() {
+    return changes -> enter(changes.image().backups().restore(), Phase.OPEN, changes);
+  }
+
+  static ControllerResponse finish(MetadataBatchBuilder changes) {
+    RestoreState restore = changes.image().backups().restore();
+    if (restore.running()) {
+      return refuse(
+          ErrorCode.INVALID_REQUEST,
+          "the restore still runs; repeat the call that started it to wait for its end");
+    }
+    return restore.phase() == Phase.NONE ? DONE : enter(restore, Phase.NONE, changes);
+  }
+
+  private static ControllerResponse enter(
+      RestoreState restore, Phase phase, MetadataBatchBuilder changes) {
+    long fencedBelow = changes.image().backups().restore().fencedBelow();
+    changes.add(new MetadataRecord.RestoreChanged(restore.in(phase, fencedBelow)));
+    return DONE;
+  }
+}

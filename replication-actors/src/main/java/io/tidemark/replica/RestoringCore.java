@@ -1,0 +1,140 @@
+package io.tidemark.replica;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
+import io.tidemark.protocol.BackupResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.RestoreState;
+import io.tidemark.replication.CatchUpScheduler;
+import io.tidemark.replication.LogWriter;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
+
+/**
+ * Fills a replica's log from a backup while its partition has no leader. It reads the next event
+ * while the disk writes the last one, and retries each failure. Replicas take turns, as they do
+ * when they catch up.
+ */
+final class RestoringCore implements Role.Active {
+
+  private static final long FIRST_PAUSE_MS = 50;
+  private static final long LONGEST_PAUSE_MS = 2_000;
+
+  private final LogWriter writer;
+  private final CatchUpScheduler turns;
+  private final long firstRequestId;
+  private final RestoreState source;
+  private long nextRequestId;
+  private boolean reading;
+  private long readAt;
+  private long pauseMs;
+
+  /** The event that waits for the disk; null for none. */
+  private LogEvent unwritten;
+
+  private boolean complete;
+
+  /** The last read, if it has failed. */
+  private ReplicaInput.BackupRead failed;
+
+  RestoringCore(
+      RestoreState source, LogWriter writer, CatchUpScheduler turns, long firstRequestId) {
+    this.source = source;
+    this.writer = writer;
+    this.turns = turns;
+    this.firstRequestId = firstRequestId;
+    this.nextRequestId = firstRequestId;
+  }
+
+  void read(ReplicaInput.BackupRead read, Step step) {
+    if (!reading || read.requestId() != nextRequestId - 1) {
+      return;
+    }
+    reading = false;
+    if (read.failure() != null && failed == null) {
+      step.add(
+          new ReplicaEffect.Report(true, "cannot read the backup, and retries: " + read.failure()));
+    }
+    pauseMs = failed == null ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+    failed = read.failure() == null ? null : read;
+    unwritten = read.event();
+    complete = failed == null && unwritten == null;
+    if (unwritten == null) {
+      releaseTurn();
+      readAt = step.now() + pauseMs * ReplicaSettings.NANOS_PER_MS;
+    }
+    timePassed(step);
+  }
+
+  BackupResponse progress() {
+    long end = writer.log().endOffset();
+    if (failed != null && failed.lost()) {
+      return BackupResponse.of(ErrorCode.KAFKA_STORAGE_ERROR, failed.failure(), end);
+    }
+    return BackupResponse.of(
+        complete && !writer.isBusy() ? ErrorCode.NONE : ErrorCode.OFFSET_NOT_AVAILABLE,
+        failed == null ? "" : failed.failure(),
+        end);
+  }
+
+  @Override
+  public void timePassed(Step step) {
+    if (unwritten != null && !writer.isBusy()) {
+      writer.write(unwritten, step);
+      unwritten = null;
+    }
+    if (mayRead() && step.now() >= readAt) {
+      readAt = turns.opensAt(this, step.now());
+      reading = step.now() >= readAt;
+      if (reading) {
+        RestoreState begins = nextRequestId == firstRequestId ? source : null;
+        step.add(new ReplicaEffect.ReadBackup(nextRequestId++, begins, writer.withInFlight()));
+      }
+    }
+  }
+
+  /** Only the result of an append is known before it is written. */
+  private boolean mayRead() {
+    return !reading
+        && !complete
+        && unwritten == null
+        && (!writer.isBusy() || writer.withInFlight().endOffset() > writer.log().endOffset());
+  }
+
+  @Override
+  public long nextDeadline(long now) {
+    return mayRead() ? readAt : Long.MAX_VALUE;
+  }
+
+  @Override
+  public void persisted(LogEvent event, Step step) {
+    timePassed(step);
+  }
+
+  @Override
+  public void answered(long requestId, ReplicaResponse response, Step step) {}
+
+  @Override
+  public void viewChanged(PartitionView newer, Step step) {}
+
+  @Override
+  public long highWatermark() {
+    return writer.log().highWatermark();
+  }
+
+  @Override
+  public long nextRequestId() {
+    return nextRequestId;
+  }
+
+  void releaseTurn() {
+    turns.leave(this);
+  }
+
+  @Override
+  public void end(CurrentLeader next, String reason, Step step) {
+    releaseTurn();
+  }
+}

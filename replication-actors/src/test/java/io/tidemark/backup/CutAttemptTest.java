@@ -1,0 +1,195 @@
+package io.tidemark.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.archive.LogRange;
+import io.tidemark.archive.MemoryStore;
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupStatus;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.controller.Decision;
+import io.tidemark.controller.MetadataBatchBuilder;
+import io.tidemark.cut.Catalog;
+import io.tidemark.cut.Catalogs;
+import io.tidemark.cut.Cut;
+import io.tidemark.log.LeaderEpochs;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.BackupRequest.Kind;
+import io.tidemark.protocol.BackupResponse;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** A controller with two partitions, whose leaders answer as the test says. */
+class CutAttemptTest implements BackupPort {
+
+  private static final UUID TOPIC = new UUID(1, 1);
+
+  private final Rounds rounds = new Rounds(this);
+  private final Map<Long, BackupRequest> asked = new LinkedHashMap<>();
+  private MetadataImage image = MetadataImage.EMPTY;
+  private long nowMs;
+  private Cut cut;
+  private String failure;
+
+  CutAttemptTest() {
+    apply(new MetadataRecord.TopicCreated("orders", TOPIC, Map.of()));
+    lead(0, 0);
+    lead(1, 0);
+    new CutAttempt(
+            this, rounds, new BackupSettings(true, 1_000, 1_000, 1_000, 200), why -> failure = why)
+        .start(() -> BackupStatus.OFF, (taken, holdMs) -> cut = taken);
+  }
+
+  private void apply(MetadataRecord record) {
+    image = image.apply(image.nextOffset(), record);
+  }
+
+  private void lead(int partition, int epoch) {
+    apply(
+        new MetadataRecord.PartitionChanged(
+            new PartitionId(TOPIC, partition),
+            new PartitionState(List.of(1), List.of(1), List.of(), 1, epoch, epoch, false)));
+  }
+
+  /** The leaders without a high watermark here stay silent until their time is up. */
+  private void answer(Kind kind, long... highWatermarks) {
+    assertEquals(List.of(kind, kind), asked.values().stream().map(BackupRequest::kind).toList());
+    List<Long> ids = List.copyOf(asked.keySet());
+    asked.clear();
+    for (int i = 0; i < highWatermarks.length; i++) {
+      long end = highWatermarks[i];
+      rounds.answered(
+          ids.get(i),
+          new BackupResponse(ErrorCode.NONE, "", 0, end, end, end, false, ByteBuffer.allocate(0)));
+    }
+    if (highWatermarks.length < ids.size()) {
+      nowMs += 10_000;
+      rounds.endRounds();
+    }
+  }
+
+  private void assertFailed(String reason) {
+    assertNull(cut);
+    assertTrue(failure.contains(reason), failure);
+  }
+
+  @Test
+  void a_cut_has_the_high_watermarks_that_were_held() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3, 4);
+    answer(Kind.RELEASE, 3, 4);
+
+    assertEquals(
+        List.of(3L, 4L), cut.partitions().values().stream().map(it -> it.range().end()).toList());
+  }
+
+  @Test
+  void a_dead_leader_makes_no_other_leader_hold() {
+    answer(Kind.DESCRIBE, 1);
+
+    assertFailed("partition 1 of topic 'orders': broker 1 does not answer");
+    assertEquals(Map.of(), asked);
+  }
+
+  @Test
+  void a03_a_leader_that_is_cut_off_during_a_hold_fails_the_cut_and_the_others_are_released() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3);
+    answer(Kind.RELEASE, 3, 4);
+
+    assertFailed("does not answer");
+  }
+
+  @Test
+  void a03_a_leader_that_has_released_itself_and_committed_more_fails_the_cut() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3, 4);
+    answer(Kind.RELEASE, 3, 5);
+
+    assertFailed("within 200 ms");
+  }
+
+  @Test
+  void a03_a_leader_that_is_replaced_during_a_hold_fails_the_cut() {
+    answer(Kind.DESCRIBE, 1, 2);
+    answer(Kind.HOLD, 3, 4);
+    lead(1, 1);
+    answer(Kind.RELEASE, 3, 4);
+
+    assertFailed("has just changed");
+  }
+
+  @Test
+  void a_deleted_topic_without_uploads_is_left_out_only_if_no_backup_has_it() {
+    apply(new MetadataRecord.ClusterNamed(new UUID(2, 2)));
+    LogRange range = new LogRange(0, 1, LeaderEpochs.EMPTY.assign(0, 0));
+    Cut waiting =
+        new Cut(
+            new Backup(image.clusterId(), 1, 1),
+            image,
+            Map.of(new PartitionId(TOPIC, 0), new Cut.Part(range, 1)));
+    Catalog catalog = new Catalog(new MemoryStore());
+    assertFalse(new PendingCut(waiting, 1, 0).complete(catalog, null, image));
+    Cut earlier = new Cut(waiting.backup(), image, Map.of());
+
+    apply(new MetadataRecord.TopicDeleted(TOPIC));
+
+    assertFalse(new PendingCut(waiting, 1, 0).complete(catalog, earlier, image));
+    assertTrue(new PendingCut(waiting, 1, 0).complete(catalog, null, image));
+    assertEquals(List.of(), catalog.read(waiting.backup()).topics());
+  }
+
+  @Override
+  public MetadataImage image() {
+    return image;
+  }
+
+  @Override
+  public int voters() {
+    return 1;
+  }
+
+  @Override
+  public long nowMs() {
+    return nowMs;
+  }
+
+  @Override
+  public long wallClockMs() {
+    return nowMs;
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    asked.put(requestId, (BackupRequest) request);
+  }
+
+  @Override
+  public void decide(Decision decision, Consumer<ControllerResponse> answer) {
+    answer.accept(decision.decide(new MetadataBatchBuilder(image)));
+  }
+
+  @Override
+  public <T> void offload(
+      Function<Catalogs, T> work, Consumer<T> done, Consumer<RuntimeException> failed) {
+    throw new AssertionError("an attempt needs no store");
+  }
+
+  @Override
+  public void report(boolean warning, String message) {}
+}

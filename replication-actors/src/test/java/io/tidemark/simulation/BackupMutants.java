@@ -1,0 +1,91 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.Decision;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.BackupResponse;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.RestoreState;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Mistakes in cuts and restores. */
+final class BackupMutants {
+
+  private BackupMutants() {}
+
+  /** The controller believes that no high watermark has moved since the hold began. */
+  static class ExpiredHoldCounts extends Rules {
+    private final Map<PartitionId, Long> held = new HashMap<>();
+
+    @Override
+    ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
+      if (!(request instanceof BackupRequest asked && response instanceof BackupResponse it)) {
+        return response;
+      }
+      if (asked.kind() == BackupRequest.Kind.HOLD) {
+        held.put(asked.partition(), it.highWatermark());
+      }
+      long end = held.getOrDefault(asked.partition(), 0L);
+      return asked.kind() == BackupRequest.Kind.RELEASE && it.startOffset() <= end
+          ? new BackupResponse(
+              it.error(),
+              it.message(),
+              it.startOffset(),
+              Math.min(end, it.stableOffset()),
+              end,
+              it.endOffset(),
+              it.sealed(),
+              it.epochs())
+          : it;
+    }
+  }
+
+  /** The controller takes each high watermark as it comes. */
+  static final class CutWithoutHold extends ExpiredHoldCounts {
+    @Override
+    ReplicaRequest<?> backupRequest(ReplicaRequest<?> request) {
+      return request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.HOLD
+          ? new BackupRequest(it.partition(), it.leaderEpoch(), BackupRequest.Kind.DESCRIBE, 0)
+          : request;
+    }
+  }
+
+  /** A cut counts although a leader has changed since the controller asked. */
+  static final class LeaderChangeIgnored extends Rules {
+    @Override
+    Decision backupDecision(Decision decision) {
+      return changes -> {
+        ControllerResponse answer = decision.decide(changes);
+        return changes.image().backups().restore().running()
+            ? answer
+            : new ControllerResponse.Done(ErrorCode.NONE);
+      };
+    }
+  }
+
+  /** A replica counts as restored as soon as it answers. */
+  static final class OpenedEarly extends Rules {
+    @Override
+    ReplicaResponse backupAnswer(ReplicaRequest<?> request, ReplicaResponse response) {
+      return request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.RESTORED
+          ? BackupResponse.of(ErrorCode.NONE, "", 0)
+          : response;
+    }
+  }
+
+  /** Coordinators do not know of the restore, so open transactions go on. */
+  static final class OngoingNotAborted extends Rules {
+    @Override
+    MetadataImage coordinated(MetadataImage image) {
+      RestoreState restore = image.backups().restore();
+      return image.apply(
+          image.nextOffset(), new MetadataRecord.RestoreChanged(restore.in(restore.phase(), 0)));
+    }
+  }
+}

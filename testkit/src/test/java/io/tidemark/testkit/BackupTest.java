@@ -1,0 +1,309 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.TestNodes.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.BackupAdmin;
+import io.tidemark.client.BackupException;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Restore;
+import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.client.journal.EventStore;
+import io.tidemark.client.journal.Payload;
+import io.tidemark.client.journal.StoredEvent;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.common.Acl;
+import io.tidemark.common.Backup;
+import io.tidemark.common.BackupCheck;
+import io.tidemark.common.IsolationLevel;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backups and restores of single nodes, with a directory as the store. */
+class BackupTest {
+
+  record Add(long n) implements Command<Long> {}
+
+  record Added(long n) {}
+
+  private static final MachineType<Added, Long> COUNTER =
+      MachineType.<Added, Long>of("counter", 0L)
+          .withPartitions(1)
+          .onCommand(
+              Add.class,
+              (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(now -> now))
+          .onEvent(Added.class, (sum, added) -> sum + added.n());
+
+  private static final Acl RULE =
+      Acl.allow("User:ann", Acl.Operation.READ, Acl.Resource.TOPIC, "orders");
+
+  @TempDir static Path store;
+
+  private static TidemarkTestKit source;
+  private static BackupAdmin backups;
+  private static Backup first;
+  private static UUID ordersId;
+
+  static String settings(Path store) {
+    return """
+        tidemark.backup { url = "%s", interval = 1 day }
+        tidemark.replication.retention-check-interval = 1 day
+        """
+        .formatted(store.toUri());
+  }
+
+  static ProducerSettings<String, String> producer(TidemarkTestKit kit) {
+    return ProducerSettings.create(kit.client(), Serializer.string(), Serializer.string());
+  }
+
+  static void write(TidemarkTestKit kit, String topic, String... values) {
+    Producer<String, String> producer = Producer.create(producer(kit));
+    Stream.of(values)
+        .forEach(it -> await(producer.send(new ProducerRecord<>(topic, 0, "key", it))));
+    await(producer.close());
+  }
+
+  static List<String> read(TidemarkTestKit kit, String topic) {
+    return kit.read(topic, Deserializer.string(), IsolationLevel.READ_COMMITTED);
+  }
+
+  static void assertFails(CompletionStage<?> call, String... parts) {
+    Throwable failure = assertThrows(CompletionException.class, () -> await(call)).getCause();
+    assertInstanceOf(BackupException.class, failure);
+    Stream.of(parts)
+        .forEach(it -> assertTrue(failure.getMessage().contains(it), failure::toString));
+  }
+
+  /** The files of a topic's objects. */
+  static List<Path> objectsOf(Path store, UUID topicId) throws IOException {
+    try (Stream<Path> all = Files.walk(store)) {
+      return all.filter(
+              it -> it.toString().contains(topicId.toString()) && it.toString().endsWith(".log"))
+          .sorted()
+          .toList();
+    }
+  }
+
+  private static long add(TidemarkTestKit kit, long n) {
+    return await(Machines.get(kit.node(1)).init(COUNTER).refFor("visits").ask(new Add(n)));
+  }
+
+  private static EventStore journal(TidemarkTestKit kit) {
+    return new EventStore(Node.of(kit.node(1)).journal());
+  }
+
+  /** Fails unless the entity has exactly the events before this one. */
+  private static void persist(TidemarkTestKit kit, long sequenceNr) {
+    Payload payload = new Payload(4, "", ByteBuffer.allocate(1));
+    var event = new StoredEvent(sequenceNr, 0, "writer", "", List.of(), payload, Optional.empty());
+    await(
+        journal(kit)
+            .append("cart", sequenceNr - 1, List.of(journal(kit).entryOf("cart", List.of(event)))));
+  }
+
+  @BeforeAll
+  static void backUpAndChange() {
+    source =
+        TidemarkTestKit.singleNode()
+            .withSettings(settings(store))
+            .withSettings("tidemark.backup.object-size = 2 KiB")
+            .start();
+    TidemarkAdmin admin = source.client().admin();
+    backups = admin.backups();
+    source.createTopic("orders", 2, Map.of("max-message-bytes", "4000"));
+    source.createTopic("prices", 1, Map.of("cleanup-policy", "compact"));
+    source.createTopic("gone", 1);
+    ordersId = await(admin.describeTopic("orders")).topicId();
+    write(source, "orders", "a", "b");
+    write(source, "prices", "old");
+    write(source, "gone", "back");
+    await(admin.acls().create(List.of(RULE)));
+    await(admin.setGroupOffsets("billing", Map.of(new TopicPartition("orders", 0), 1L)));
+    add(source, 5);
+    persist(source, 1);
+    first = await(backups.take(progress -> {}));
+
+    write(source, "orders", "late");
+    write(source, "prices", "new");
+    add(source, 100);
+    persist(source, 2);
+    await(admin.deleteTopic("gone"));
+    await(admin.compact("prices"));
+    await(backups.take(progress -> {}));
+  }
+
+  @AfterAll
+  static void stop() {
+    source.close();
+  }
+
+  @Test
+  void the_list_and_the_status_show_the_complete_backups() {
+    List<Backup> all = await(backups.list(""));
+
+    assertTrue(all.contains(first) && all.size() >= 2, all::toString);
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> await(backups.status()).lastCompleteMs() > first.timeMs());
+  }
+
+  @Test
+  void a07_a_deleted_topic_and_a_compacted_value_return_under_new_names() {
+    Restore earlier = Restore.from("").at(first.time());
+
+    await(backups.restore(earlier.topic("gone", "found"), progress -> {}));
+    await(backups.restore(earlier.topic("prices", "old-prices"), progress -> {}));
+    await(backups.restore(earlier.topic("prices", "old-prices"), progress -> {}));
+    write(source, "found", "more");
+
+    assertEquals(List.of("back", "more"), read(source, "found"));
+    assertEquals(List.of("old"), read(source, "old-prices"));
+    assertEquals(List.of("new"), read(source, "prices"));
+  }
+
+  @Test
+  void a_restore_that_would_overwrite_data_or_finds_no_backup_says_why() {
+    Restore own = Restore.from("");
+
+    assertFails(backups.restore(own, it -> {}), "cannot restore into this cluster");
+    assertFails(
+        backups.restore(own.topic("prices", "orders"), it -> {}), "'orders' already exists");
+    assertFails(backups.restore(own.topic("gone", "again"), it -> {}), "no topic 'gone'");
+    assertFails(
+        backups.restore(own.at(Instant.EPOCH).topic("orders", "again"), it -> {}),
+        "no backup",
+        "1970");
+    assertFails(backups.list("ftp://nowhere"), "ftp");
+    assertEquals(List.of("a", "b", "late"), read(source, "orders"));
+  }
+
+  @Test
+  void a_compacted_topic_returns_from_its_base_without_the_replaced_values() {
+    source.createTopic("stock", 1, Map.of("cleanup-policy", "compact"));
+    write(source, "stock", Collections.nCopies(20, "x".repeat(1_000)).toArray(String[]::new));
+    write(source, "stock", "last");
+    await(backups.take(progress -> {}));
+    await(source.client().admin().compact("stock"));
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .until(
+            () -> {
+              try (Stream<Path> all = Files.walk(store)) {
+                return all.anyMatch(it -> it.toString().endsWith(".base"));
+              }
+            });
+
+    await(backups.restore(Restore.from("").topic("stock", "old-stock"), progress -> {}));
+
+    assertEquals(List.of("last"), read(source, "old-stock"));
+  }
+
+  @Test
+  void a10_verify_names_a_damaged_and_a_missing_object() throws IOException {
+    Path object = objectsOf(store, ordersId).get(0);
+    byte[] intact = Files.readAllBytes(object);
+    byte[] flipped = intact.clone();
+    flipped[30] ^= 1;
+
+    Files.write(object, flipped);
+    BackupCheck damaged = await(backups.verify("", progress -> {}));
+    Files.delete(object);
+    BackupCheck missing = await(backups.verify("", progress -> {}));
+    Files.write(object, intact);
+    BackupCheck whole = await(backups.verify("", progress -> {}));
+
+    assertTrue(
+        damaged.problems().toString().contains(object.getFileName() + " is damaged"),
+        damaged::toString);
+    assertTrue(
+        missing.problems().toString().matches(".*offset 0 in .*" + ordersId + "-0.* is missing.*"),
+        missing::toString);
+    assertEquals(List.of(), whole.problems());
+    assertTrue(whole.objects() >= 5, whole::toString);
+  }
+
+  @Test
+  @Tag("long")
+  void a_cluster_with_offsets_or_state_is_not_empty() {
+    try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
+      TidemarkAdmin admin = target.client().admin();
+      Restore restore = Restore.from(store.toString()).at(first.time());
+      target.createTopic("orders", 1);
+      assertFails(admin.backups().take(it -> {}), "tidemark.backup.url");
+
+      add(target, 1);
+      assertFails(admin.backups().restore(restore, it -> {}), COUNTER.topic() + "' has records");
+      await(admin.deleteTopic(COUNTER.topic()));
+      await(admin.setGroupOffsets("early", Map.of(new TopicPartition("orders", 0), 0L)));
+
+      assertFails(admin.backups().restore(restore, it -> {}), "'__consumer_offsets' has records");
+    }
+  }
+
+  @Test
+  void a_cluster_whose_application_has_started_gets_the_whole_state_of_the_moment() {
+    try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
+      TidemarkAdmin admin = target.client().admin();
+      target.createTopic("orders", 1);
+      Machines.get(target.node(1)).init(COUNTER);
+      target.awaitInSync(COUNTER.topic());
+      await(admin.listGroups());
+      await(journal(target).head("cart"));
+
+      assertEquals(
+          first,
+          await(
+              admin.backups().restore(Restore.from(store.toString()).at(first.time()), it -> {})));
+      await(admin.backups().finishRestore());
+
+      assertEquals(ordersId, await(admin.describeTopic("orders")).topicId());
+      assertEquals(
+          await(source.client().admin().describeTopicConfigs("orders")),
+          await(admin.describeTopicConfigs("orders")));
+      assertEquals(List.of(RULE), await(admin.acls().list()));
+      assertEquals(
+          1,
+          await(admin.describeGroup("billing"))
+              .partitions()
+              .get(new TopicPartition("orders", 0))
+              .committed());
+      assertEquals(6, add(target, 1));
+      // The first call learns that the journal was replaced.
+      await(journal(target).head("cart").exceptionally(failure -> null));
+      persist(target, 2);
+      write(target, "orders", "c");
+      assertEquals(List.of("a", "b", "c"), read(target, "orders"));
+      assertEquals(List.of("back"), read(target, "gone"));
+    }
+  }
+}
