@@ -23,9 +23,7 @@ final class Show {
 
   sealed interface Event {}
 
-  record Held(int seat, String customer) implements Event {}
-
-  record Sold(int seat, String customer) implements Event {}
+  record Booked(int seat, Booking booking) implements Event {}
 
   record Freed(int seat) implements Event {}
 
@@ -39,7 +37,7 @@ final class Show {
                 seats.taken().containsKey(hold.seat())
                     ? effect.reply(false)
                     : effect
-                        .persist(new Held(hold.seat(), hold.customer()))
+                        .persist(new Booked(hold.seat(), new Booking(hold.customer(), false)))
                         .startTimer("seat-" + hold.seat(), new Expire(hold.seat()), holdTime)
                         .thenReply(after -> true))
         .onCommand(
@@ -48,21 +46,15 @@ final class Show {
                 !new Booking(pay.customer(), false).equals(seats.taken().get(pay.seat()))
                     ? effect.reply(false)
                     : effect
-                        .persist(new Sold(pay.seat(), pay.customer()))
+                        .persist(new Booked(pay.seat(), new Booking(pay.customer(), true)))
                         .cancelTimer("seat-" + pay.seat())
                         .thenReply(after -> true))
         .onCommand(
             Expire.class,
-            (seats, expire, effect) ->
-                effect.persist(new Freed(expire.seat())).thenReply(after -> true))
+            (seats, it, effect) -> effect.persist(new Freed(it.seat())).thenReply(after -> true))
         .onQuery(GetSeats.class, (seats, get) -> seats)
-        .onEvent(Held.class, (seats, held) -> book(seats, held.seat(), held.customer(), false))
-        .onEvent(Sold.class, (seats, sold) -> book(seats, sold.seat(), sold.customer(), true))
-        .onEvent(Freed.class, (seats, freed) -> new Seats(seats.taken().minus(freed.seat())))
+        .onEvent(Booked.class, (old, it) -> new Seats(old.taken().plus(it.seat(), it.booking())))
+        .onEvent(Freed.class, (old, it) -> new Seats(old.taken().minus(it.seat())))
         .withPartitions(1);
-  }
-
-  private static Seats book(Seats seats, int seat, String customer, boolean paid) {
-    return new Seats(seats.taken().plus(seat, new Booking(customer, paid)));
   }
 }
