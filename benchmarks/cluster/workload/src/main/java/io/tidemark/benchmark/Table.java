@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -20,23 +19,6 @@ public final class Table {
   private static final String CALLS =
       "| in flight | partitions | flush | contestant | runs | %s/s | p99, ms | µs of CPU a call"
           + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|\n";
-
-  /**
-   * What was measured alike, and is compared.
-   *
-   * @param rate records a second for latency, and calls in flight for a state machine
-   */
-  private record Setup(String workload, int size, int partitions, int rate, String flush) {
-    static Setup of(Measurement it) {
-      boolean latency = it.text("workload").equals("latency");
-      return new Setup(
-          it.text("workload"),
-          (int) it.number("size"),
-          (int) it.number("partitions"),
-          latency ? (int) it.number("rate") : (int) it.number("inFlight", 0),
-          it.text("flush"));
-    }
-  }
 
   private Table() {}
 
@@ -106,12 +88,12 @@ public final class Table {
       List<Measurement> runs,
       Map<String, List<Measurement>> contestants) {
     List<Measurement> tidemark = contestants.get(TIDEMARK);
-    if (Plan.Workload.valueOf(setup.workload.toUpperCase(Locale.ROOT)).callsMachine()) {
+    if (Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT)).callsMachine()) {
       return "| %,d | %d | %s | %s | %d | %s | %s | %s | %s |%n"
           .formatted(
-              setup.rate,
-              setup.partitions,
-              setup.flush,
+              setup.rate(),
+              setup.partitions(),
+              setup.flush(),
               name,
               runs.size(),
               cell(runs, "recordsPerSecond"),
@@ -121,12 +103,12 @@ public final class Table {
     }
     String start =
         "| %,d B | %d | %s | %s | %d"
-            .formatted(setup.size, setup.partitions, setup.flush, name, runs.size());
-    if (setup.workload.equals("latency")) {
+            .formatted(setup.size(), setup.partitions(), setup.flush(), name, runs.size());
+    if (setup.workload().equals("latency")) {
       return start
           + " | %,d | %s | %s | %s | %s | %s | %s |%n"
               .formatted(
-                  setup.rate,
+                  setup.rate(),
                   cell(runs, "recordsPerSecond"),
                   cell(runs, "p50Ms"),
                   cell(runs, "p99Ms"),
@@ -134,7 +116,7 @@ public final class Table {
                   cell(runs, "maxMs"),
                   ratio(tidemark, runs, "p99Ms"));
     }
-    if (setup.workload.equals("transactions")) {
+    if (setup.workload().equals("transactions")) {
       return start
           + " | %s | %s | %s | %s | %s |%n"
               .formatted(
@@ -144,7 +126,7 @@ public final class Table {
                   ratio(tidemark, runs, "recordsPerSecond"),
                   ratio(tidemark, runs, "p99Ms"));
     }
-    if (setup.workload.equals("read")) {
+    if (setup.workload().equals("read")) {
       return start
           + " | %s | %s | %s | %s | %s |%n"
               .formatted(
@@ -164,36 +146,26 @@ public final class Table {
   }
 
   private static String cell(List<Measurement> runs, String field) {
-    return cell(runs.stream().map(it -> it.number(field)).toList());
+    return cell(values(runs, field));
   }
 
   private static String cell(List<Double> values) {
-    List<Double> sorted = values.stream().sorted().toList();
-    String median = number(median(sorted));
-    return sorted.size() == 1
+    Spread spread = Spread.of(values);
+    String median = number(spread.median());
+    return values.size() == 1
         ? median
-        : median + " (" + number(sorted.get(0)) + "–" + number(sorted.get(sorted.size() - 1)) + ")";
+        : median + " (" + number(spread.least()) + "–" + number(spread.most()) + ")";
   }
 
-  /**
-   * Round by round, since the machine may be twice as fast in one as in the next. As many rounds as
-   * both have.
-   */
   private static String ratio(List<Measurement> of, List<Measurement> to, String field) {
     if (of == null || to == null || of == to) {
       return "";
     }
-    return cell(
-        IntStream.range(0, Math.min(of.size(), to.size()))
-            .mapToObj(round -> of.get(round).number(field) / to.get(round).number(field))
-            .toList());
+    return cell(Spread.ratios(values(of, field), values(to, field)));
   }
 
-  private static double median(List<Double> sorted) {
-    int middle = sorted.size() / 2;
-    return sorted.size() % 2 == 1
-        ? sorted.get(middle)
-        : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+  private static List<Double> values(List<Measurement> runs, String field) {
+    return runs.stream().map(it -> it.number(field)).toList();
   }
 
   private static String number(double value) {
