@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,7 +11,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,12 +26,16 @@ class DocSnippetsTest {
   private static final String PROJECTIONS =
       "../../../../../../../projection/src/test/java/io/tidemark/projection/ProjectionsExampleTest.java";
   private static final Pattern BLOCK = Pattern.compile("```(\\w+)\\R(.*?)```", Pattern.DOTALL);
+  private static final Path TUTORIAL = Path.of("..", "examples", "tutorial");
+
+  /** A block below the name of its file. */
+  private static final Pattern FILE =
+      Pattern.compile("^`(\\S+)`:\\R+```\\w+\\R(.*?)```", Pattern.DOTALL | Pattern.MULTILINE);
 
   @ParameterizedTest
   @CsvSource({
     "how-to/consuming.md, ConsumingSnippets.java " + PROJECTIONS,
-    "how-to/embedding.md, EmbeddingSnippets.java",
-    "learn/getting-started.md, ../../../shop/Orders.java"
+    "how-to/embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_page_stands_in_its_sources(String page, String sources)
       throws IOException {
@@ -56,7 +65,7 @@ class DocSnippetsTest {
       for (int node = 1; node <= nodes; node++) {
         Config settings =
             ConfigFactory.parseString("node = " + node)
-                .withFallback(ConfigFactory.parseString(block))
+                .withFallback(ConfigFactory.parseString(withoutEntities(block)))
                 .withFallback(ConfigFactory.load())
                 .resolve();
         if (block.contains("voters")) {
@@ -74,6 +83,25 @@ class DocSnippetsTest {
     }
   }
 
+  @Test
+  void the_tutorial_shows_each_file_of_its_project_in_full() throws IOException {
+    Map<String, String> files = new TreeMap<>();
+    try (Stream<Path> sources = Files.walk(TUTORIAL.resolve("src"))) {
+      for (Path file : sources.filter(Files::isRegularFile).toList()) {
+        files.put(TUTORIAL.relativize(file).toString(), Files.readString(file));
+      }
+    }
+    files.put("pom.xml", Files.readString(TUTORIAL.resolve("pom.xml")));
+
+    Map<String, String> shown =
+        FILE.matcher(Files.readString(DOCS.resolve("learn/getting-started.md")))
+            .results()
+            .collect(toMap(block -> block.group(1), block -> block.group(2)));
+
+    assertEquals(files.keySet(), shown.keySet());
+    files.forEach((name, text) -> assertEquals(text, shown.get(name), name));
+  }
+
   private static List<String> blocks(String language, String page) throws IOException {
     return BLOCK
         .matcher(Files.readString(DOCS.resolve(page)))
@@ -81,6 +109,11 @@ class DocSnippetsTest {
         .filter(block -> block.group(1).equals(language))
         .map(block -> block.group(2))
         .toList();
+  }
+
+  /** That module is not on this class path. The tutorial's own test loads its files. */
+  private static String withoutEntities(String settings) {
+    return settings.replaceAll("include .*(tidemark-journal|entity-failover)\\.conf.*", "");
   }
 
   private static String withoutIndentation(String text) {

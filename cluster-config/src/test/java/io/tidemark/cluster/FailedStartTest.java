@@ -3,6 +3,10 @@ package io.tidemark.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,8 +14,18 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The application of docs/learn/getting-started.md, as its supervisor sees it. */
+/** An application, as its supervisor sees it. */
 class FailedStartTest {
+  /** It starts as the tutorial's does. */
+  static final class Application {
+    public static void main(String[] args) {
+      Config config = ConfigFactory.load();
+      Tidemark.checkSettings(config);
+      ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", config);
+      Tidemark.get(system).joinCluster(system::terminate);
+    }
+  }
+
   @TempDir private Path dir;
 
   @Test
@@ -37,7 +51,7 @@ class FailedStartTest {
                 "-Dconfig.file=" + settings,
                 "-cp",
                 System.getProperty("java.class.path"),
-                "shop.Orders")
+                Application.class.getName())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();

@@ -1,0 +1,62 @@
+package tickets;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.Tidemark;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+
+/** One node: PUT /CUSTOMER/SHOW/SEAT buys a seat, and GET /CUSTOMER lists the tickets. */
+public final class TicketService {
+  public static void main(String[] args) throws IOException {
+    Config config = ConfigFactory.load();
+    Tidemark.checkSettings(config); // A wrong setting ends the process here.
+    InetSocketAddress address = new InetSocketAddress("127.0.0.1", config.getInt("tickets.port"));
+    HttpServer http = HttpServer.create(address, 0);
+
+    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "tickets", config);
+    Tidemark node = Tidemark.get(system);
+    node.joinCluster(system::terminate);
+    node.refused().thenRun(system::terminate); // The directory belongs to another cluster.
+    BoxOffice office = new BoxOffice(system);
+
+    http.createContext("/", request -> handle(office, request));
+    http.setExecutor(Executors.newFixedThreadPool(16));
+    http.start();
+  }
+
+  private static void handle(BoxOffice office, HttpExchange request) throws IOException {
+    String path = request.getRequestURI().getPath();
+    String call = request.getRequestMethod() + " " + path;
+    String[] parts = path.split("/");
+    try {
+      if (call.matches("PUT /\\w+/\\w+/\\d{1,4}")) {
+        int seat = Integer.parseInt(parts[3]);
+        boolean owns = office.buy(parts[1], parts[2], seat).toCompletableFuture().join();
+        respond(request, owns ? 200 : 409, owns ? "yours" : "taken");
+      } else if (call.matches("GET /\\w+")) {
+        respond(request, 200, office.tickets(parts[1]).toCompletableFuture().join().toString());
+      } else {
+        respond(request, 404, "use PUT /CUSTOMER/SHOW/SEAT or GET /CUSTOMER");
+      }
+    } catch (CompletionException e) {
+      respond(request, 503, "repeat the request: " + e.getCause().getMessage());
+    }
+  }
+
+  private static void respond(HttpExchange request, int status, String text) throws IOException {
+    try (request) {
+      byte[] body = (text + "\n").getBytes(UTF_8);
+      request.sendResponseHeaders(status, body.length);
+      request.getResponseBody().write(body);
+    }
+  }
+}
