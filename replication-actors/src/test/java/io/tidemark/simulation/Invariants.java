@@ -85,6 +85,14 @@ final class Invariants {
     }
   }
 
+  void noteIfForgotten(Node node) {
+    Broker broker = image.brokers().get(node.id);
+    boolean isKnown = broker != null && broker.directoryId().equals(node.directory());
+    if (!isKnown && image.nodes().seenOffset(node.directory()) == 0) {
+      node.forgotten();
+    }
+  }
+
   /** A batch of the metadata is committed. */
   void committed(MetadataImage newer) {
     MetadataImage older = image;
@@ -92,10 +100,7 @@ final class Invariants {
     for (Node node : sim.nodes()) {
       Broker broker = newer.brokers().get(node.id);
       Broker before = older.brokers().get(node.id);
-      boolean isKnown = broker != null && broker.directoryId().equals(node.directory());
-      if (!isKnown && newer.nodes().seenOffset(node.directory()) == 0) {
-        node.forgotten();
-      }
+      noteIfForgotten(node);
       if (broker != null && (before == null || !before.equals(broker))) {
         brokerChanged(node, before, broker);
       }

@@ -148,6 +148,7 @@ final class OperationFaults {
             sim.faults.restartAfter(each, salt.below(400 * MS));
           }
           restore.run();
+          sim.invariants.noteIfForgotten(node);
         });
   }
 
