@@ -92,13 +92,13 @@ public final class SegmentJournal extends AsyncWriteJournal {
     if (message instanceof WriteMessages request) {
       WriteRequest write = new WriteRequest(request, self(), answering);
       if (isRefused(request.persistentActor())) {
-        write.failed(MovableActors.refusal(request.persistentActor(), path));
+        write.failed(refusal(request.persistentActor()));
       } else {
         write(write);
       }
     } else if (message instanceof ReplayMessages replay && isRefused(replay.persistentActor())) {
       ActorRef actor = replay.persistentActor();
-      actor.tell(new ReplayMessagesFailure(MovableActors.refusal(actor, path)), self());
+      actor.tell(new ReplayMessagesFailure(refusal(actor)), self());
     } else {
       super.aroundReceive(receive, message);
     }
@@ -106,7 +106,15 @@ public final class SegmentJournal extends AsyncWriteJournal {
 
   /** Replicas are sharded, too, but each stays on the node that has its log. */
   private boolean isRefused(ActorRef persistentActor) {
-    return !ownLogs && movable.contains(persistentActor);
+    return !ownLogs && (storage.isTemporary() || movable.contains(persistentActor));
+  }
+
+  private StorageException refusal(ActorRef actor) {
+    return storage.isTemporary()
+        ? new StorageException(
+            "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would end with this node. Use the replicated journal (docs/how-to/entities.md)"
+                .formatted(actor.path().toStringWithoutAddress(), path))
+        : MovableActors.refusal(actor, path);
   }
 
   private void write(WriteRequest request) {

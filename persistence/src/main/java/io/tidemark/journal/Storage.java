@@ -203,6 +203,11 @@ public final class Storage implements Extension {
     return longest;
   }
 
+  /** Whether the directory is deleted when the system ends. */
+  boolean isTemporary() {
+    return settings.temporary();
+  }
+
   DiskSpace space() {
     return space;
   }

@@ -80,6 +80,19 @@ class StorageTest {
   }
 
   @Test
+  void a_node_without_storage_refuses_the_local_journal_of_an_application() {
+    ActorTestKit kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString("tidemark.broker.storage = off").withFallback(config()));
+
+    kit.createTestProbe()
+        .expectTerminated(kit.spawn(Counter.create("a", "tidemark.journal.each-commit")));
+
+    add(kit, 1, "metadata", "quorum", "one");
+    kit.shutdownTestKit();
+  }
+
+  @Test
   void a_missing_directory_setting_is_named() {
     ActorTestKit kit =
         ActorTestKit.create(
