@@ -25,6 +25,7 @@ import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.NodeState;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * The active controller in one quorum epoch.
@@ -51,7 +52,11 @@ final class ActiveController {
   /** The end of the last records that {@link #heal} has appended. */
   private long healedAt;
 
-  ActiveController(Activated activated, ControllerSettings settings, long nowNanos) {
+  ActiveController(
+      Activated activated,
+      ControllerSettings settings,
+      Function<MetadataImage, MovePlan> planner,
+      long nowNanos) {
     if (activated.committed().nextOffset() != activated.nextOffset()) {
       throw new IllegalArgumentException(
           "the metadata image ends at offset %d, but the log at %d"
@@ -68,7 +73,7 @@ final class ActiveController {
     pending = new PendingReplies(settings.maxPendingReplies());
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
     balance = new LeaderBalance(settings.leaderBalanceInterval().toNanos(), nowNanos);
-    healing = new Healing(settings.healing(), registration);
+    healing = new Healing(settings.healing(), registration, planner);
     topicDefaults = settings.topicDefaults();
   }
 

@@ -11,9 +11,11 @@ import io.tidemark.controller.ControllerInput.Deactivated;
 import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
+import io.tidemark.metadata.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The controller as a deterministic state machine. It decides, and its actor writes records and
@@ -24,10 +26,17 @@ import java.util.function.Consumer;
  */
 public final class ControllerCore {
   private final ControllerSettings settings;
+  private final Function<MetadataImage, MovePlan> planner;
   private ActiveController active;
 
   public ControllerCore(ControllerSettings settings) {
+    this(settings, Planner::plan);
+  }
+
+  /** Tests pass planners with mistakes. */
+  ControllerCore(ControllerSettings settings, Function<MetadataImage, MovePlan> planner) {
     this.settings = settings;
+    this.planner = planner;
   }
 
   /**
@@ -39,7 +48,7 @@ public final class ControllerCore {
     ifActive(it -> it.runs(nowNanos));
     if (input instanceof Activated activated) {
       deactivate(effects);
-      active = new ActiveController(activated, settings, nowNanos);
+      active = new ActiveController(activated, settings, planner, nowNanos);
     } else if (input instanceof Deactivated) {
       deactivate(effects);
     } else if (input instanceof Requested requested) {

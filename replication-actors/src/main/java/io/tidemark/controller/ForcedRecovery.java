@@ -32,10 +32,11 @@ public final class ForcedRecovery {
   /**
    * A generation is above all earlier ones, also those that a restored directory has never seen.
    *
-   * @param wallClockSeconds seconds since the epoch
+   * @param wallClockMs since the epoch. If a script recovers two nodes at once, one of them still
+   *     wins
    */
-  public static long nextGeneration(long known, long wallClockSeconds) {
-    return Math.max(known + 1, wallClockSeconds);
+  public static long nextGeneration(long known, long wallClockMs) {
+    return Math.max(known + 1, wallClockMs);
   }
 
   /**

@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * The work that the active controller does without a request: it notices lost nodes, moves votes,
@@ -30,6 +31,7 @@ final class Healing {
 
   private final HealingSettings settings;
   private final BrokerRegistration registration;
+  private final Function<MetadataImage, MovePlan> planner;
   private final VoterHealing voters = new VoterHealing();
   private final DirectoryProgress directories;
   private final Map<Integer, Long> downSince = new HashMap<>();
@@ -46,7 +48,11 @@ final class Healing {
 
   private boolean wasEven = true;
 
-  Healing(HealingSettings settings, BrokerRegistration registration) {
+  Healing(
+      HealingSettings settings,
+      BrokerRegistration registration,
+      Function<MetadataImage, MovePlan> planner) {
+    this.planner = planner;
     this.settings = settings;
     this.registration = registration;
     this.directories = new DirectoryProgress(settings.seenInterval().toNanos());
@@ -84,7 +90,7 @@ final class Healing {
             new ControllerEffect.Warn(
                 "Node %d has been down for %d s (tidemark.healing.heal-after). Other nodes take its replicas and its vote, if they can"
                     .formatted(id, settings.healAfter().toSeconds())));
-      } else if ((node.lost() || node.mode() == NodeState.Mode.NO_STORAGE)
+      } else if ((node.lost() || node.mode() == NodeState.Mode.NO_STORAGE && hasLeft(broker, now))
           && node.takesVoteOf() == NodeState.NOBODY
           && voting.stream().noneMatch(it -> it.id() == id)
           && registration.unregister(id, changes, now).error() == ErrorCode.NONE) {
@@ -96,6 +102,11 @@ final class Healing {
     }
   }
 
+  private boolean hasLeft(Broker down, long now) {
+    return down.shuttingDown()
+        || now - downSince.getOrDefault(down.id(), now) >= settings.forgetAfter().toNanos();
+  }
+
   private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     int pauses = image.partitions().size() / PLAN_PARTITIONS;
@@ -103,7 +114,7 @@ final class Healing {
       return;
     }
     planAt = now + PLAN_PAUSE_NANOS * pauses;
-    MovePlan plan = Planner.plan(image);
+    MovePlan plan = planner.apply(image);
     List<Broker> eligible = image.activeBrokers().stream().filter(Broker::eligible).toList();
     if (wasEven || !eligible.equals(running)) {
       unevenSince = now;

@@ -87,6 +87,8 @@ public final class Planner {
     shedding.addAll(state.removing());
     if (state.leader() == PartitionState.NO_LEADER) {
       await(Obstacle.NO_LEADER, 1);
+    } else if (state.adding().stream().anyMatch(id -> isFull(id) && !state.isr().contains(id))) {
+      await(Obstacle.DISK_FULL, 1);
     } else if (target.stream()
         .allMatch(id -> image.brokers().get(id).eligible() && !state.offline().contains(id))) {
       progressing++;
@@ -148,7 +150,7 @@ public final class Planner {
 
   /** One replica at a time, because their sizes are not known here. */
   private void relieveIfFull(int node) {
-    if (image.nodes().of(node).disk() != NodeState.Disk.FULL || shedding.contains(node)) {
+    if (!isFull(node) || withdrawMoveTo(node) || shedding.contains(node)) {
       return;
     }
     for (PartitionId id : loads.removableFrom(node)) {
@@ -161,6 +163,45 @@ public final class Planner {
         return;
       }
     }
+  }
+
+  private boolean isFull(int node) {
+    return image.nodes().of(node).disk() == NodeState.Disk.FULL;
+  }
+
+  /**
+   * Sends one unfinished copy back, or to another node. If all went back at once, the disk would be
+   * free for the same moves again.
+   */
+  private boolean withdrawMoveTo(int node) {
+    for (PartitionId id : image.partitionsOn(node)) {
+      PartitionState state = image.partition(id);
+      boolean isOperators =
+          state.pinned() && state.removing().stream().allMatch(it -> image.nodes().of(it).stays());
+      if (!isUnfinishedCopy(state, node) || isOperators || loads.isMoved(id)) {
+        continue;
+      }
+      List<Integer> before = Assignment.of(state).target();
+      Optional<List<Integer>> target =
+          state.removing().stream()
+              .filter(it -> image.nodes().of(it).stays())
+              .findFirst()
+              .map(back -> Loads.replaced(before, node, back))
+              .or(() -> loads.withSuccessor(before, node));
+      if (target.isPresent() && obstacle() != Obstacle.PAUSED) {
+        start(id, target.get(), Purpose.DISK, null);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Without a leader, any replica may have the longest log. */
+  private static boolean isUnfinishedCopy(PartitionState state, int node) {
+    return state.adding().contains(node)
+        && !state.isr().contains(node)
+        && !state.elr().contains(node)
+        && state.leader() != PartitionState.NO_LEADER;
   }
 
   private void spreadOverRacks(PartitionId id) {

@@ -41,6 +41,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** A controller with its log; everything commits at once unless {@link #holdCommits} was called. */
 public final class ControllerFixture {
@@ -54,6 +55,7 @@ public final class ControllerFixture {
   final List<String> lateVoters = new ArrayList<>();
   private final Map<Integer, LogEndReported> logEnds = new HashMap<>();
   final ControllerCore core;
+  Function<MetadataImage, MovePlan> planner = Planner::plan;
   private long topics;
   public MetadataImage image = MetadataImage.EMPTY.apply(0, new LeaderStarted(1, 1));
   long now = 100 * SECOND;
@@ -77,7 +79,7 @@ public final class ControllerFixture {
   }
 
   ControllerFixture(ControllerSettings settings) {
-    core = new ControllerCore(settings);
+    core = new ControllerCore(settings, it -> planner.apply(it));
     send(new Activated(1, image, image.nextOffset()));
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
@@ -24,7 +25,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.function.Executable;
 
 class HealingTest {
   private static final Duration HEAL_AFTER = HealingSettings.DEFAULT.healAfter();
@@ -68,12 +73,12 @@ class HealingTest {
     for (int round = 0; round < 100; round++) {
       catchUp();
       healAfter(BALANCE_AFTER);
-      MovePlan plan = Planner.plan(cluster.image);
+      MovePlan plan = plan();
       if (round > 3 && plan.moves().isEmpty() && plan.running() == 0) {
         return;
       }
     }
-    throw new AssertionError("not at rest: " + Planner.plan(cluster.image));
+    throw new AssertionError("not at rest: " + plan());
   }
 
   private List<Integer> replicasOn(int... nodes) {
@@ -84,8 +89,12 @@ class HealingTest {
     return cluster.voters.stream().map(Voter::id).sorted().toList();
   }
 
+  private MovePlan plan() {
+    return cluster.planner.apply(cluster.image);
+  }
+
   private Map<Obstacle, Integer> waiting() {
-    return Planner.plan(cluster.image).waiting();
+    return plan().waiting();
   }
 
   private void startInRack(int id, String rack) {
@@ -106,7 +115,10 @@ class HealingTest {
 
   @Test
   void any_cluster_that_grows_ends_with_replicas_and_leaders_even_within_one() {
-    long seed = Long.getLong("tidemark.healing.seed", System.nanoTime());
+    growsEvenly(Long.getLong("tidemark.healing.seed", System.nanoTime()));
+  }
+
+  private void growsEvenly(long seed) {
     Random random = new Random(seed);
     for (int topic = 1 + random.nextInt(6); topic > 0; topic--) {
       create("t" + topic, 1 + random.nextInt(40), 3);
@@ -226,7 +238,7 @@ class HealingTest {
     cluster.image.partitions().keySet().forEach(id -> cluster.propose(id, List.of(1, 2, 3)));
     cluster.heal();
 
-    assertEquals(4, Planner.plan(cluster.image).running());
+    assertEquals(4, plan().running());
   }
 
   @Test
@@ -237,6 +249,7 @@ class HealingTest {
     cluster.die(3);
 
     healAfter(HEAL_AFTER);
+    assertEquals(List.of(0), replicasOn(4));
     assertEquals(Map.of(Obstacle.MANY_DOWN, 4, Obstacle.NO_LEADER, 2), waiting());
 
     succeeds(new DrainBroker(2));
@@ -291,6 +304,38 @@ class HealingTest {
     succeeds(new DrainBroker(leader));
     settle();
     assertEquals(List.of(4), voters());
+  }
+
+  @Test
+  void copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room() {
+    create("orders", 200, 3);
+    cluster.start(4);
+    healAfter(BALANCE_AFTER);
+
+    succeeds(new ReportDisk(4, NodeState.Disk.FULL));
+    cluster.heal();
+    cluster.heal();
+    assertEquals(List.of(MovePlan.MAX_MOVES - 2), replicasOn(4));
+
+    succeeds(new ReportDisk(4, NodeState.Disk.CROWDED));
+    settle();
+    assertEquals(List.of(MovePlan.MAX_MOVES - 2), replicasOn(4));
+  }
+
+  @Test
+  void healing_that_has_filled_a_disk_continues_on_a_new_node() {
+    create("orders", 60, 3);
+    cluster.start(4);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+    succeeds(new ReportDisk(4, NodeState.Disk.FULL));
+    cluster.heal();
+    assertEquals(Map.of(Obstacle.DISK_FULL, 50, Obstacle.NO_SPACE, 10), waiting());
+
+    cluster.start(5);
+    IntStream.range(0, MovePlan.MAX_MOVES).forEach(step -> cluster.heal());
+
+    assertEquals(List.of(0, 60), replicasOn(4, 5));
   }
 
   @Test
@@ -352,8 +397,22 @@ class HealingTest {
         cluster.error(
             BrokerFixtures.withoutStorage(ControllerFixture.registration(3, 2, true, 33))));
 
+    cluster.leave(4);
     cluster.die(4);
-    cluster.heal();
+    healAfter(ControllerSettings.DEFAULT.sessionTimeout().multipliedBy(2));
+    assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
+  }
+
+  @Test
+  void a_failed_node_without_storage_is_forgotten_only_after_others_could_revoke_its_lease() {
+    cluster.register(BrokerFixtures.withoutStorage(ControllerFixture.registration(4, 1, true, 4)));
+    cluster.beat(4);
+    cluster.die(4);
+
+    healAfter(HealingSettings.DEFAULT.forgetAfter().minusSeconds(1));
+    succeeds(new ControllerRequest.RevokeLease(4, 1, cluster.image.nextOffset()));
+
+    healAfter(Duration.ofSeconds(1));
     assertEquals(Set.of(1, 2, 3), cluster.image.brokers().keySet());
   }
 
@@ -425,6 +484,52 @@ class HealingTest {
 
     assertEquals(2, cluster.state(orders).leader());
     assertTrue(cluster.state(orders).leaderEpoch() > ForcedRecovery.EPOCH_LEAP);
+  }
+
+  /** The scenario passes with the real planner, because it is a test of its own. */
+  @TestFactory
+  Stream<DynamicTest> a_scenario_finds_each_mutant_of_the_planner() {
+    return Stream.of(PlannerMutant.values())
+        .map(
+            mutant ->
+                DynamicTest.dynamicTest(mutant.name(), () -> new HealingTest().finds(mutant)));
+  }
+
+  private void finds(PlannerMutant mutant) {
+    cluster.planner = mutant.planner;
+    Executable scenario =
+        switch (mutant) {
+          case LOST_NODE_IGNORED,
+              HEALS_AT_ONCE,
+              BALANCES_WITH_NODE_DOWN,
+              OLD_REPLICA_DROPPED_FIRST ->
+              this::a_node_that_stays_away_loses_its_replicas_and_its_vote_and_is_then_forgotten;
+          case HEALS_WITH_HALF_DOWN ->
+              this::nothing_is_healed_while_half_of_the_nodes_are_down_unless_they_are_drained;
+          case DRAINED_NODE_USED ->
+              this::drained_nodes_get_no_replicas_from_another_drain_a_new_topic_or_a_restart;
+          case NODE_WITHOUT_STORAGE_USED ->
+              this::a_node_without_storage_gets_nothing_takes_no_id_with_replicas_and_is_forgotten;
+          case CROWDED_DISK_USED, FULL_DISK_KEPT ->
+              this::a_crowded_disk_gets_no_replicas_and_a_full_one_loses_them_one_at_a_time;
+          case COPIES_TO_FULL_DISK_KEPT ->
+              this::copies_that_fill_a_disk_go_back_one_at_a_time_until_it_has_room;
+          case PAUSE_IGNORED -> this::paused_moves_start_when_they_are_resumed;
+          case PINS_IGNORED ->
+              this::replicas_that_an_operator_chose_stay_until_the_topic_is_unpinned;
+          case FAILED_LOGS_IGNORED ->
+              this::moves_to_a_node_with_failed_logs_do_not_keep_other_moves_from_starting;
+          case NEW_IN_SYNC_REPLICA_DROPPED ->
+              this
+                  ::a_drain_keeps_the_old_replica_until_the_new_one_is_in_sync_even_if_that_one_drains_too;
+          case RUNNING_MOVES_NOT_COUNTED ->
+              this::balance_waits_until_the_nodes_are_stable_and_runs_a_limited_number_of_moves;
+          case USELESS_MOVE_KEPT -> this::a_lost_node_that_returns_first_keeps_its_share;
+          case RACKS_IGNORED ->
+              this::replicas_spread_over_a_new_rack_and_balance_does_not_undo_that;
+          case REPLICAS_NOT_BALANCED, LEADERS_NOT_BALANCED -> () -> growsEvenly(1);
+        };
+    assertThrows(AssertionError.class, scenario);
   }
 
   @Test

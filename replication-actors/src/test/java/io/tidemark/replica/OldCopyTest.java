@@ -1,7 +1,9 @@
 package io.tidemark.replica;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
@@ -15,6 +17,7 @@ import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.replication.FollowerCore;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaScenario;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import java.nio.ByteBuffer;
@@ -62,6 +65,36 @@ class OldCopyTest {
     assertFalse(writes());
     assertTrue(follower.isAheadOfLeader());
     assertTrue(assertInstanceOf(ReplicaEffect.Report.class, effects.get(0)).warning());
+  }
+
+  /**
+   * Node 1 leads from an old copy. Node 2 has later records, and maybe none of the old ones.
+   *
+   * @param uncleanEpoch the last unclean election, as the follower sees it
+   */
+  private static void keepsItsRecords(long start, int uncleanEpoch) {
+    ReplicaScenario scenario = new ReplicaScenario(1, 2);
+    scenario.replica(1).upTo(5, 0).withHighWatermark(5);
+    ScenarioReplica complete = scenario.replica(2).with(new LogEvent.LogRestarted(start));
+    List<String> committed = complete.upTo(start + 5, 0).upTo(30, 0).withHighWatermark(30).log();
+    scenario.uncleanEpoch = uncleanEpoch;
+
+    scenario.elect(1, 1, 1);
+    scenario.settle();
+
+    assertEquals(committed, complete.log());
+  }
+
+  @Test
+  void a_complete_replica_neither_truncates_nor_restarts_its_log_for_an_old_copy() {
+    keepsItsRecords(0, 0);
+    keepsItsRecords(20, 0);
+  }
+
+  @Test
+  void both_scenarios_find_the_mutant_that_takes_each_election_for_an_unclean_one() {
+    assertThrows(AssertionError.class, () -> keepsItsRecords(0, Integer.MAX_VALUE));
+    assertThrows(AssertionError.class, () -> keepsItsRecords(20, Integer.MAX_VALUE));
   }
 
   @Test

@@ -133,7 +133,10 @@ record ClusterTopology(
             Duration.ofMillis(1_500),
             Map.of(),
             new HealingSettings(
-                Duration.ofMillis(600), Duration.ofMillis(300), Duration.ofMillis(100))));
+                Duration.ofMillis(600),
+                Duration.ofMillis(300),
+                Duration.ofMillis(100),
+                Duration.ZERO)));
   }
 
   /** The quorum's fetches are large, so that a member can keep up with the records of leases. */

@@ -63,7 +63,7 @@ final class RecoverCommand implements Callable<Integer> {
       }
       long generation =
           ForcedRecovery.nextGeneration(
-              directory.identity().generation(), Instant.now().getEpochSecond());
+              directory.identity().generation(), Instant.now().toEpochMilli());
       // First, because the new epochs must never appear in the old generation.
       directory.recordGeneration(generation);
       Voter survivor = new Voter(id, directory.directoryId(), self.address());

@@ -209,7 +209,8 @@ public record TidemarkSettings(
     return new HealingSettings(
         Duration.ofMillis(read.millis("tidemark.healing.heal-after", Duration.ofSeconds(1), never)),
         Duration.ofMillis(read.millis("tidemark.healing.balance-after", Duration.ZERO, never)),
-        HealingSettings.DEFAULT.seenInterval());
+        HealingSettings.DEFAULT.seenInterval(),
+        HealingSettings.DEFAULT.forgetAfter());
   }
 
   private static Map<String, String> topicDefaults(SettingsReader read, int frame) {
