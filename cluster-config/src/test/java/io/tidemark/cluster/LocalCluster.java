@@ -91,9 +91,19 @@ public final class LocalCluster implements AutoCloseable {
                 directoryOf(id).toString())));
   }
 
-  /** The node gets neither an id nor a directory. Here it is known by this number. */
+  /**
+   * The node gets neither an id nor a directory, and knows only voter 3. Here it is known by this
+   * number.
+   */
   public ActorSystem<Void> startWithoutStorage(int number) {
-    return start(number, ConfigFactory.parseString("tidemark.broker.storage = off"));
+    return start(
+        number,
+        ConfigFactory.parseMap(
+            Map.of(
+                "tidemark.broker.storage",
+                "off",
+                "tidemark.controller.voters",
+                List.of(addressOf(3)))));
   }
 
   public Path directoryOf(int id) {
@@ -118,7 +128,8 @@ public final class LocalCluster implements AutoCloseable {
         ActorSystem.create(
             Behaviors.empty(),
             NAME,
-            own.withFallback(identity)
+            identity
+                .withFallback(own)
                 .withFallback(settings)
                 .withFallback(config("tidemark-node.conf"))
                 .resolve());

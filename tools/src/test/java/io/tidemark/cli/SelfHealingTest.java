@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import akka.actor.typed.ActorSystem;
 import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.LocalCluster;
 import io.tidemark.cluster.NumberedRecords;
 import io.tidemark.cluster.Tidemark;
@@ -15,6 +17,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.QuorumDescription;
 import io.tidemark.journal.Storage;
 import io.tidemark.journal.directory.DirectoryIdentity;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.Machines;
+import io.tidemark.machine.Query;
 import io.tidemark.management.ReadyCheck;
 import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.watch.ClusterWatch;
@@ -45,6 +52,21 @@ import org.junit.jupiter.api.io.TempDir;
 class SelfHealingTest {
   private static final String TOPIC = "orders";
 
+  record Visit() implements Command<Long> {}
+
+  record Visited() {}
+
+  record Count() implements Query<Long> {}
+
+  private static final MachineType<Visited, Long> VISITS =
+      MachineType.<Visited, Long>of("visits", 0L)
+          .withPartitions(1)
+          .onCommand(
+              Visit.class,
+              (sum, visit, effect) -> effect.persist(new Visited()).thenReply(now -> now))
+          .onQuery(Count.class, (sum, count) -> sum)
+          .onEvent(Visited.class, (sum, visited) -> sum + 1);
+
   @TempDir private Path dir;
   private LocalCluster cluster;
   private NumberedRecords records;
@@ -71,6 +93,10 @@ class SelfHealingTest {
       ReadyCheck check = new ReadyCheck(cluster.node(id).classicSystem());
       cluster.awaitAssert(() -> assertTrue(await(check.get()), "node " + id + " is not ready"));
     }
+  }
+
+  private static MachineRef visitsOn(ActorSystem<?> node) {
+    return Machines.get(node).init(VISITS).refFor("home");
   }
 
   private MetadataImage imageOn(int id) {
@@ -137,17 +163,23 @@ class SelfHealingTest {
   void each_node_is_replaced_by_an_empty_one_under_load_and_only_readiness_is_awaited()
       throws IOException {
     start(6, Map.of());
+    MachineRef visits = visitsOn(cluster.startWithoutStorage(4));
+    TopicDescription machines = cluster.awaitTopic(VISITS.topic(), it -> it.topicId() != null);
+    assertEquals(3, machines.partitions().get(0).replicas().size());
+    IntStream.of(1, 2, 3).mapToObj(cluster::node).forEach(SelfHealingTest::visitsOn);
 
     try (SteadyLoad load = new SteadyLoad(records)) {
       for (int id = 3; id >= 1; id--) {
+        await(visits.ask(new Visit()));
         cluster.stop(id);
         Directories.delete(cluster.directoryOf(id));
-        cluster.start(id);
+        visitsOn(cluster.start(id));
         awaitReady(id);
         assertVoters(1, 2, 3);
         load.report("replacing node " + id);
       }
     }
+    assertEquals(3, await(visits.askLocal(new Count())));
 
     records.assertAllThere();
   }

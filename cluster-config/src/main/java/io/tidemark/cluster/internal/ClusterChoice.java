@@ -3,19 +3,20 @@ package io.tidemark.cluster.internal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Decides which Akka cluster a node joins: the one of the controller quorum's leader. A pure core.
  *
  * <p>Only the leader forms a new cluster. Its broker must be registered, which shows that a
- * majority follows it. And every voter must answer that it is in no cluster. The leader waits for a
- * silent voter, which may be in one.
+ * majority follows it. And every voter and running broker must answer that it is in no cluster. The
+ * leader waits for a silent one, which may be in one.
  */
 final class ClusterChoice {
   /** Older answers are ignored. */
   static final long FRESH_NANOS = 1_000_000_000L;
 
-  /** A voter that is silent for longer counts as down, if a majority answers. */
+  /** A node that is silent for longer counts as down, if most voters answer. */
   static final long SILENCE_NANOS = 5_000_000_000L;
 
   /** Members see each other within seconds. After this time, a difference means two clusters. */
@@ -48,6 +49,10 @@ final class ClusterChoice {
 
   private final String self;
   private List<String> voters;
+
+  /** The voters, and the other brokers that run. Those may have outlived all voters. */
+  private List<String> nodes;
+
   private final Map<String, Answer> answers = new HashMap<>();
   private String leader;
   private long probingSince;
@@ -56,14 +61,20 @@ final class ClusterChoice {
   ClusterChoice(String self, List<String> voters) {
     this.self = self;
     this.voters = List.copyOf(voters);
+    this.nodes = this.voters;
   }
 
-  /** The voters that the quorum has recorded. Those of the settings may be gone for good. */
-  void votersChanged(List<String> recorded) {
+  /**
+   * @param recorded the voters that the quorum has recorded. Those of the settings may be gone for
+   *     good
+   * @param unfenced the brokers that run, as far as the controller knows
+   */
+  void nodesChanged(List<String> recorded, List<String> unfenced) {
     voters = recorded;
+    nodes = Stream.concat(recorded.stream(), unfenced.stream()).distinct().toList();
   }
 
-  /** The voters to ask whether they are in a cluster. */
+  /** The nodes to ask whether they are in a cluster. */
   List<String> toAsk(JoinState joinState) {
     if (joinState.leader() == null) {
       return List.of();
@@ -73,7 +84,7 @@ final class ClusterChoice {
     }
     return joinState.joined()
         ? List.of()
-        : voters.stream().filter(voter -> !voter.equals(self)).toList();
+        : nodes.stream().filter(node -> !node.equals(self)).toList();
   }
 
   void answered(String address, boolean joined, String oldest, long now) {
@@ -104,15 +115,19 @@ final class ClusterChoice {
   }
 
   private Decision lead(long now) {
-    for (String voter : voters) {
-      Answer answer = answers.get(voter);
+    for (String node : nodes) {
+      Answer answer = answers.get(node);
       if (answer != null && answer.joined()) {
-        return new Decision.Join(voter);
+        return new Decision.Join(node);
       }
     }
-    long free = voters.stream().filter(it -> it.equals(self) || answers.containsKey(it)).count();
+    long free = voters.stream().filter(this::hasAnswered).count();
     boolean waitedLong = now - probingSince >= SILENCE_NANOS && 2 * free > voters.size();
-    return free == voters.size() || waitedLong ? new Decision.Form() : WAIT;
+    return nodes.stream().allMatch(this::hasAnswered) || waitedLong ? new Decision.Form() : WAIT;
+  }
+
+  private boolean hasAnswered(String node) {
+    return node.equals(self) || answers.containsKey(node);
   }
 
   private Decision checkCluster(JoinState joinState, long now) {

@@ -52,12 +52,14 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
    * The state of this node.
    *
    * @param voters addresses of the quorum's voters
-   * @param leader the address of its leader, null while it is not known
+   * @param brokers addresses of the brokers that are not fenced
+   * @param leader the address of the quorum's leader, null while it is not known
    * @param registered whether the quorum has accepted this node's broker
    * @param restartNode runs when this node and the quorum's leader are in different Akka clusters
    */
   record Node(
       Supplier<List<String>> voters,
+      Supplier<List<String>> brokers,
       Supplier<String> leader,
       BooleanSupplier registered,
       Runnable restartNode) {}
@@ -111,7 +113,7 @@ final class ClusterJoin extends AbstractBehavior<ClusterJoin.Command> {
   private Behavior<Command> onTick(Tick tick) {
     JoinState joinState =
         new JoinState(node.leader().get(), node.registered().getAsBoolean(), isJoined(), oldest());
-    choice.votersChanged(node.voters().get());
+    choice.nodesChanged(node.voters().get(), node.brokers().get());
     Decision decision = choice.decide(joinState, now());
     if (decision instanceof Decision.Form) {
       getContext().getLog().debug("{} forms the Akka cluster", self);

@@ -74,6 +74,14 @@ final class KnownMetadata {
     return voters.stream().map(voter -> addressOf(voter, image)).toList();
   }
 
+  /** The addresses of the brokers that run, as far as the controller knows. */
+  List<String> unfenced() {
+    return image.brokers().values().stream()
+        .filter(it -> !it.fenced())
+        .map(Broker::address)
+        .toList();
+  }
+
   long workingVoters() {
     Map<Integer, Broker> brokers = image.brokers();
     return voters.stream()

@@ -149,7 +149,8 @@ public final class Node implements Extension {
             system,
             new Standbys.Parts(
                 settings.brokerId(),
-                settings.voters().size(),
+                registered,
+                this::expectedVoters,
                 address,
                 client,
                 replicas.running(),
@@ -307,6 +308,7 @@ public final class Node implements Extension {
         ClusterJoin.create(
             new ClusterJoin.Node(
                 this::voterAddresses,
+                view::unfenced,
                 view::controllerAddress,
                 () -> view.isRegistered(view.image()),
                 restartNode)),
@@ -413,6 +415,12 @@ public final class Node implements Extension {
     } catch (IOException | StorageException e) {
       LOG.warn("Cannot write the start of this run to {}", storage.directory().path(), e);
     }
+  }
+
+  /** The setting may name only one voter, or those of long ago. It counts only for late voters. */
+  private int expectedVoters() {
+    boolean hasLateVoters = settings.bootstrap() == QuorumMember.Bootstrap.MANUAL;
+    return Math.max(voterAddresses().size(), hasLateVoters ? settings.voters().size() : 0);
   }
 
   private boolean isLastOfVoters() {

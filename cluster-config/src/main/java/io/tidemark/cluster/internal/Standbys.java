@@ -31,8 +31,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,12 +50,15 @@ public final class Standbys implements NodeObserver {
   /**
    * The parts of the node.
    *
-   * @param voters the number of voters, which is the minimum number of brokers
+   * @param registered before it, the node knows neither the voters nor the brokers
+   * @param voters returns how many voters the quorum is meant to have, which is the minimum number
+   *     of brokers
    * @param address {@code host:port} of its actor system
    */
   record Parts(
       int self,
-      int voters,
+      CompletionStage<?> registered,
+      IntSupplier voters,
       String address,
       TidemarkClient client,
       LocalReplicas replicas,
@@ -100,30 +105,34 @@ public final class Standbys implements NodeObserver {
     if (hosted.putIfAbsent(topic, new Hosted(dispatcher, state)) != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
-    int replicas = Math.min(REPLICAS, Math.max(node.voters(), image.activeBrokers().size()));
-    create(NewTopic.of(topic, partitions, replicas).withConfigs(configs), false);
+    node.registered().thenRun(() -> create(topic, partitions, configs, false));
     metadataChanged(image);
   }
 
-  private synchronized void create(NewTopic topic, boolean hasWarned) {
-    if (image.topicsByName().containsKey(topic.name())) {
+  private synchronized void create(
+      String topic, int partitions, Map<String, String> configs, boolean hasWarned) {
+    if (image.topicsByName().containsKey(topic)) {
       return;
     }
+    int replicas =
+        Math.min(REPLICAS, Math.max(node.voters().getAsInt(), image.activeBrokers().size()));
     node.client()
-        .ensureTopic(topic)
+        .ensureTopic(NewTopic.of(topic, partitions, replicas).withConfigs(configs))
         .whenComplete(
             (id, failure) -> {
               if (failure != null && !system.getWhenTerminated().toCompletableFuture().isDone()) {
                 if (!hasWarned) {
                   LOG.warn(
                       "Cannot create the topic {} yet, and retries: {}",
-                      topic.name(),
+                      topic,
                       Failures.cause(failure).getMessage());
                 }
                 system
                     .scheduler()
                     .scheduleOnce(
-                        CREATE_AGAIN, () -> create(topic, true), system.executionContext());
+                        CREATE_AGAIN,
+                        () -> create(topic, partitions, configs, true),
+                        system.executionContext());
               }
             });
   }
@@ -162,7 +171,7 @@ public final class Standbys implements NodeObserver {
 
   /** A cluster with one voter may have had only one node when the topic was created. */
   private void warnOfFewReplicas(String topic) {
-    int possible = Math.min(REPLICAS, image.brokers().size());
+    int possible = Math.min(REPLICAS, image.activeBrokers().size());
     PartitionId first = new PartitionId(image.topicsByName().get(topic).id(), 0);
     PartitionState state = image.partition(first);
     if (state != null && state.replicas().size() < possible && warned.add(topic)) {

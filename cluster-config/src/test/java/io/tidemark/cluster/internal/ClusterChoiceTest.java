@@ -58,6 +58,19 @@ class ClusterChoiceTest {
   }
 
   @Test
+  void a_leader_joins_the_cluster_of_a_node_that_has_outlived_all_voters() {
+    choice.nodesChanged(List.of("a", "b", "c"), List.of("a", "d"));
+    choice.decide(alone("a", true), 0);
+    assertEquals(List.of("b", "c", "d"), choice.toAsk(alone("a", true)));
+    choice.answered("b", false, null, 1);
+    choice.answered("c", false, null, 1);
+    assertEquals(WAIT, choice.decide(alone("a", true), 1));
+    choice.answered("d", true, "d#1", 2);
+
+    assertEquals(new Decision.Join("d"), choice.decide(alone("a", true), 2));
+  }
+
+  @Test
   void a_silent_voter_is_considered_down_after_a_timeout() {
     choice.decide(alone("a", true), 0);
     long almost = ClusterChoice.SILENCE_NANOS - 1;
