@@ -6,14 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.management.javadsl.AkkaManagement;
+import akka.stream.javadsl.Sink;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.client.journal.EventStore;
@@ -25,6 +29,7 @@ import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.net.Socket;
@@ -33,6 +38,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -128,6 +134,98 @@ class DashboardApiTest {
   }
 
   @Test
+  void topics_have_their_size_and_retention_and_internal_ones_are_folded() throws Exception {
+    Map<String, String> settings = Map.of("retention-time", "7 d");
+    node.client().createTopic("weekly", 2, 1, settings).toCompletableFuture().join();
+    ada.await("topic?id=weekly", it -> it.path("bytes").asInt(-1) == 0);
+    ada.await("topic?id=orders", it -> it.path("offsets").asInt() == 200);
+
+    JsonNode weekly = ada.get("topics?filter=weekly").at("/rows/0");
+    assertEquals(2, weekly.get("partitions").asInt());
+    assertEquals(Duration.ofDays(7).toMillis(), weekly.at("/settings/retentionMs").asLong());
+    assertEquals("{\"retention-time\":\"7 d\"}", weekly.at("/settings/own").toString());
+    assertTrue(ada.get("topic?id=orders").get("bytes").asInt() > 200 * "tea".length());
+    assertTrue(ada.get("topics").findValuesAsText("name").contains("__consumer_offsets"));
+    assertFalse(ada.get("topics?fold=true").findValuesAsText("internal").contains("true"));
+    ada.await(
+        "partitions?fold=true&filter=__",
+        it -> it.get("total").asInt() == 0 && it.get("foldable").asInt() > 0);
+    assertEquals(List.of("orders"), bob.get("topics").findValuesAsText("name"));
+    assertTrue(bob.get("topic?id=orders").get("settings").isNull());
+    assertEquals(403, bob.send("GET", "topic?id=weekly").statusCode());
+    assertEquals(404, ada.send("GET", "topic?id=none").statusCode());
+  }
+
+  @Test
+  void a_group_is_reset_only_by_a_user_who_may_read_it_and_its_topics() throws Exception {
+    TopicPartition orders = new TopicPartition("orders", 0);
+    var admin = node.client().admin();
+    admin
+        .setGroupOffsets("audit", Map.of(orders, 5L, new TopicPartition("salaries", 0), 0L))
+        .toCompletableFuture()
+        .join();
+    LongSupplier committed =
+        () ->
+            admin
+                .describeGroup("audit")
+                .toCompletableFuture()
+                .join()
+                .partitions()
+                .get(orders)
+                .committed();
+    DashboardClient cleo = visitor("cleo");
+    admin
+        .acls()
+        .create(
+            List.of(
+                Acl.allow("User:cleo", Operation.DESCRIBE, Acl.Resource.CLUSTER, Acl.CLUSTER),
+                Acl.allow("User:cleo", Operation.READ, Acl.Resource.TOPIC, "orders"),
+                Acl.allow("User:cleo", Operation.READ, Acl.Resource.GROUP, "audit")));
+    cleo.await("rights?group=audit", it -> it.path("group").asBoolean());
+    cleo.await("topics", it -> it.path("total").asInt() == 1);
+
+    assertFalse(cleo.get("rights").get("cluster").asBoolean());
+    assertFalse(bob.get("rights?group=audit").get("group").asBoolean());
+    assertEquals(403, bob.send("PUT", "offsets?id=audit&to=latest&topic=orders").statusCode());
+    assertEquals(403, cleo.send("PUT", "offsets?id=audit&to=latest").statusCode());
+    assertEquals(400, cleo.send("PUT", "offsets?id=audit&to=noon").statusCode());
+    assertEquals(404, ada.send("PUT", "offsets?id=nobody&to=latest").statusCode());
+    assertEquals(5, committed.getAsLong());
+
+    for (var to :
+        Map.of(
+                "earliest",
+                0L,
+                "latest",
+                200L,
+                "1970-01-01T00:01:10Z",
+                70L,
+                "2100-01-01T00:00:00Z",
+                200L)
+            .entrySet()) {
+      assertEquals(
+          "{\"partitions\":1}",
+          cleo.send("PUT", "offsets?id=audit&topic=orders&to=" + to.getKey()).body());
+      assertEquals(to.getValue(), committed.getAsLong(), to.getKey());
+    }
+  }
+
+  @Test
+  void a_group_with_members_is_not_reset() throws Exception {
+    var settings =
+        ConsumerSettings.create(node.client(), Deserializer.string(), Deserializer.string());
+    Consumer.Control member =
+        Consumer.plainSource(settings.withGroupId("busy"), Subscriptions.topics("orders"))
+            .to(Sink.ignore())
+            .run(node.system());
+    ada.await("groups?filter=busy", it -> it.at("/rows/0/members").asInt() == 1);
+
+    assertEquals(409, ada.send("PUT", "offsets?id=busy&to=earliest").statusCode());
+
+    member.shutdown().toCompletableFuture().join();
+  }
+
+  @Test
   void an_entitys_history_comes_in_pages_and_counts_in_the_metrics() throws Exception {
     MeterRegistry registry = new SimpleMeterRegistry();
     new TidemarkMetrics(node).bindTo(registry);
@@ -181,6 +279,7 @@ class DashboardApiTest {
     AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
 
     assertEquals(200, new DashboardClient(PORT).send("GET", "status").statusCode());
+    assertFalse(new DashboardClient(PORT).get("rights?group=billing").toString().contains("true"));
     assertTrue(
         new DashboardClient(PORT)
             .send("DELETE", ORDERS + "&before=1")

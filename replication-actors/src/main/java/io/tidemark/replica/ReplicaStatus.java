@@ -5,6 +5,7 @@ import io.tidemark.protocol.PartitionId;
 /**
  * The state of a replica, for monitoring. Its offsets are −1 while it does not run.
  *
+ * @param bytes size of the records on its disk
  * @param failure why the replica is offline; null when its log works
  * @param damaged whether its log has unreadable records
  * @param aheadOfLeader whether it keeps committed records that its leader lacks
@@ -14,6 +15,7 @@ public record ReplicaStatus(
     long startOffset,
     long endOffset,
     long highWatermark,
+    long bytes,
     String failure,
     boolean damaged,
     CompactionStatus compaction,
@@ -32,6 +34,7 @@ public record ReplicaStatus(
         startOffset,
         endOffset,
         highWatermark,
+        0,
         failure,
         damaged,
         CompactionStatus.NONE,

@@ -94,7 +94,10 @@ final class Chromium implements AutoCloseable {
         () -> evaluate("document.querySelector('" + selector + "').innerText"), text);
   }
 
+  /** Waits until the element is visible. */
   void type(String selector, String keys) throws Exception {
+    Polling.untilContains(
+        () -> evaluate("document.querySelector(\"" + selector + "\")?.checkVisibility()"), "true");
     String element =
         call("/element", Map.of("using", "css selector", "value", selector))
             .elements()
@@ -121,7 +124,7 @@ final class Chromium implements AutoCloseable {
         call("/se/log", Map.of("type", "performance")).findValuesAsText("message")) {
       String url = json.readTree(entry).at("/message/params/request/url").asText();
       if (url.startsWith("http")) {
-        servers.add(URI.create(url).getAuthority());
+        servers.add(URI.create(url).getHost() + ":" + URI.create(url).getPort());
       }
     }
     return servers;

@@ -4,6 +4,7 @@ import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.serialization.Serializer;
 
@@ -15,9 +16,12 @@ final class OrdersTopic {
 
   static void create(ForkedCluster cluster) throws Exception {
     cluster.createTopic(NAME, 6);
+    fill(cluster.client());
+  }
+
+  static void fill(TidemarkClient client) throws Exception {
     var producer =
-        Producer.create(
-            ProducerSettings.create(cluster.client(), Serializer.string(), Serializer.string()));
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
     for (int i = 0; i < 9_000; i++) {
       producer.send(new ProducerRecord<>(NAME, "customer-" + i, "<b>" + i + "</b> cups of tea"));
     }

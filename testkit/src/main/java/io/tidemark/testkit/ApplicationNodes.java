@@ -56,12 +56,7 @@ final class ApplicationNodes {
             dir,
             count,
             new NodeProcesses.Launch(application.java(), application.main(), this::optionsOf));
-    this.ports =
-        Stream.generate(() -> FreePorts.find(1).get(0))
-            .filter(port -> !processes.uses(port))
-            .distinct()
-            .limit((long) count * application.ports().size())
-            .toList();
+    this.ports = FreePorts.find(count * application.ports().size());
     this.faults =
         ids.stream()
             .map(id -> new NodeFaults(processes.directoryOf(id).resolve("agent")))

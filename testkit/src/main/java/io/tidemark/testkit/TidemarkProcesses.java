@@ -278,6 +278,7 @@ public final class TidemarkProcesses extends TestCluster {
         .orElse(false);
   }
 
+  @SuppressWarnings("AddressSelection") // It is an address, not a name.
   private static boolean accepts(int port) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(ApplicationNodes.HOST, port), CONNECT_MILLIS);

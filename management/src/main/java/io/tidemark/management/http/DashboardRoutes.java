@@ -120,6 +120,8 @@ public final class DashboardRoutes {
     return switch (name) {
       case "status" -> now().thenApply(ClusterWatch.Snapshot::status);
       case "topics" -> now().thenApply(it -> Tables.topics(apiRequest, it));
+      case "topic" -> now().thenApply(it -> Tables.topic(apiRequest, it));
+      case "rights" -> CompletableFuture.completedFuture(changesOf(apiRequest));
       case "partitions" -> now().thenApply(it -> Tables.partitions(apiRequest, it));
       case "groups" -> now().thenApply(it -> Tables.groups(apiRequest, it));
       case "group" -> now().thenApply(it -> Tables.group(apiRequest, it));
@@ -147,6 +149,7 @@ public final class DashboardRoutes {
     }
     return switch (call) {
       case "PUT log-levels" -> CompletableFuture.completedFuture(LogLevels.set(apiRequest));
+      case "PUT offsets" -> GroupReset.run(apiRequest);
       case "PUT voters" -> Repairs.control(apiRequest, ControllerRequest.AddVoter::new);
       case "DELETE voters" -> Repairs.control(apiRequest, ControllerRequest.RemoveVoter::new);
       case "DELETE nodes" -> Repairs.control(apiRequest, ControllerRequest.UnregisterBroker::new);
@@ -159,6 +162,18 @@ public final class DashboardRoutes {
       case "DELETE records" -> Repairs.deleteRecords(apiRequest);
       default -> throw unknown(call);
     };
+  }
+
+  /** Which buttons the page shows. Each change is checked again when it is requested. */
+  private Map<String, Boolean> changesOf(ApiRequest apiRequest) {
+    boolean mayChange = rights == Rights.CHANGE;
+    return Map.of(
+        "cluster",
+        mayChange && apiRequest.may(Access.cluster(Operation.ALTER)),
+        "group",
+        mayChange
+            && apiRequest.has("group")
+            && apiRequest.may(Access.group(Operation.READ, apiRequest.text("group"))));
   }
 
   private void requireLogin() {

@@ -4,35 +4,59 @@ import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.management.status.GroupLag;
 import io.tidemark.management.status.PartitionRow;
+import io.tidemark.management.status.TopicRow;
 import io.tidemark.management.watch.ClusterWatch.Snapshot;
 import io.tidemark.protocol.Access;
+import io.tidemark.protocol.TopicName;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** The dashboard's tables, a page at a time, with the rows that the caller may describe. */
 final class Tables {
   private static final int PAGE_ROWS = 50;
 
-  record Page<T>(int total, int from, int pageRows, List<T> rows) {}
+  /**
+   * @param foldable how many rows the parameter {@code fold} leaves out
+   */
+  record Page<T>(int total, int from, int pageRows, int foldable, List<T> rows) {}
 
   record GroupRow(String id, int coordinator, int members, long lag, long stalledMs) {}
 
   private Tables() {}
 
-  static Page<String> topics(ApiRequest apiRequest, Snapshot now) {
+  /** Internal topics come last. */
+  static Page<TopicRow> topics(ApiRequest apiRequest, Snapshot now) {
     return page(
         apiRequest,
         now.view().image().topicsByName().keySet().stream()
             .filter(it -> showsTopic(apiRequest, it))
+            .sorted(Comparator.comparing(TopicName::isInternal))
             .toList(),
-        it -> it);
+        TopicName::isInternal,
+        it -> rowOf(apiRequest, now, it));
+  }
+
+  static TopicRow topic(ApiRequest apiRequest, Snapshot now) {
+    String name = apiRequest.text("id");
+    apiRequest.require(Access.topic(Operation.DESCRIBE, name));
+    if (!now.view().image().topicsByName().containsKey(name)) {
+      throw new HttpException(StatusCodes.NOT_FOUND, "Topic '%s' does not exist".formatted(name));
+    }
+    return rowOf(apiRequest, now, name);
+  }
+
+  private static TopicRow rowOf(ApiRequest apiRequest, Snapshot now, String topic) {
+    return TopicRow.of(
+        now.view(), topic, apiRequest.may(Access.topic(Operation.DESCRIBE_CONFIGS, topic)));
   }
 
   static Page<PartitionRow> partitions(ApiRequest apiRequest, Snapshot now) {
     return page(
         apiRequest,
         PartitionRow.worstFirst(now.view().image(), it -> showsTopic(apiRequest, it)),
+        it -> PartitionRow.isInternalAndInSync(now.view(), it),
         it -> PartitionRow.of(now.view(), it));
   }
 
@@ -78,8 +102,19 @@ final class Tables {
   }
 
   private static <A, T> Page<T> page(ApiRequest apiRequest, List<A> all, Function<A, T> row) {
+    return page(apiRequest, all, it -> false, row);
+  }
+
+  private static <A, T> Page<T> page(
+      ApiRequest apiRequest, List<A> all, Predicate<A> isFoldable, Function<A, T> row) {
     int from = apiRequest.has("from") ? (int) apiRequest.number("from", Integer.MAX_VALUE) : 0;
+    List<A> unfolded = all.stream().filter(isFoldable.negate()).toList();
+    List<A> shown = apiRequest.text("fold").equals("true") ? unfolded : all;
     return new Page<>(
-        all.size(), from, PAGE_ROWS, all.stream().skip(from).limit(PAGE_ROWS).map(row).toList());
+        shown.size(),
+        from,
+        PAGE_ROWS,
+        all.size() - unfolded.size(),
+        shown.stream().skip(from).limit(PAGE_ROWS).map(row).toList());
   }
 }

@@ -18,12 +18,21 @@ import java.util.function.Predicate;
  */
 public record PartitionRow(
     String topic, int partition, int leader, int epoch, List<Replica> replicas) {
+  private static final int IN_SYNC = 2;
+
   /**
    * @param lag records of the leader that it lacks
    * @param failed whether its log has failed or is damaged
+   * @param joining whether a move adds it
    */
   public record Replica(
-      int node, boolean inSync, boolean failed, long endOffset, long highWatermark, long lag) {}
+      int node,
+      boolean inSync,
+      boolean failed,
+      boolean joining,
+      long endOffset,
+      long highWatermark,
+      long lag) {}
 
   /** Partitions without a leader come first, then those that lack replicas. */
   public static List<PartitionId> worstFirst(MetadataImage image, Predicate<String> topics) {
@@ -37,11 +46,15 @@ public record PartitionRow(
     return ranks.stream().flatMap(List::stream).toList();
   }
 
+  public static boolean isInternalAndInSync(ClusterView view, PartitionId id) {
+    return TopicName.isInternal(view.topicOf(id)) && rankOf(view.image().partition(id)) == IN_SYNC;
+  }
+
   private static int rankOf(PartitionState state) {
     if (state.leader() == PartitionState.NO_LEADER) {
       return 0;
     }
-    return state.isr().size() < state.replicas().size() ? 1 : 2;
+    return state.isr().size() < state.replicas().size() ? 1 : IN_SYNC;
   }
 
   public static PartitionRow of(ClusterView view, PartitionId id) {
@@ -55,6 +68,7 @@ public record PartitionRow(
               node,
               state.isr().contains(node),
               failed,
+              state.adding().contains(node),
               log.endOffset(),
               log.highWatermark(),
               view.lag(id, node)));

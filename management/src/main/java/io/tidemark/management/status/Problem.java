@@ -87,7 +87,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     DRAINING(Severity.INFO, "Stop the node when it is drained."),
     MOVING(
         Severity.INFO,
-        "Nothing. If the moves take too long or disturb clients, change their rate, or pause them."),
+        "Wait. If the moves take too long or disturb clients, change their rate, or pause them."),
     MOVES_WAITING(Severity.INFO, "They start by themselves when that has changed.");
 
     private final Severity severity;

@@ -43,6 +43,19 @@ const DATES = new Intl.DateTimeFormat('sv', {dateStyle: 'short', timeStyle: 'med
 const number = value => value < 0 ? '–' : NUMBERS.format(value);
 const date = ms => Number.isNaN(new Date(ms).getTime()) ? String(ms) : DATES.format(ms);
 const time = ms => date(ms).replace(date(Date.now()).slice(0, 11), '');
-const duration = ms => ms < 120e3 ? `${Math.round(ms / 1e3)} s` : `${number(Math.round(ms / 60e3))} min`;
-const size = bytes => bytes < 2 ** 30 ? `${Math.round(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
 
+/** The value in the largest unit of which it has two. */
+function scaled(value, units) {
+  const [name, each] = Object.entries(units).findLast(([, each], index) => index === 0 || value >= 2 * each);
+  return value < 0 ? '–' : `${number(Number((value / each).toFixed(value < 10 * each ? 1 : 0)))} ${name}`;
+}
+
+const duration = ms => scaled(ms, {s: 1e3, min: 60e3, h: 3600e3, days: 86400e3});
+const size = bytes => scaled(bytes, {B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40});
+
+/** A button of changes.js. It has no listener of its own, because patch reuses elements. */
+function changeButton(text, change, node) {
+  const button = el('button', text);
+  Object.assign(button.dataset, {change, node});
+  return button;
+}

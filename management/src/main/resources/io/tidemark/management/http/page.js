@@ -6,7 +6,7 @@ const SEARCH_TIMEOUT_MS = 15000;
 const SEARCH_REQUESTS = 30;
 const SEARCH_RECORDS = 50;
 const RATE_SAMPLES = 60;
-const TITLES = {partitions: 'Partitions', groups: 'Consumer groups', group: 'Group', records: 'Records', entity: 'History', logging: 'Log levels of this node'};
+const TITLES = {partitions: 'Partitions', topics: 'Topics', topic: 'Topic', groups: 'Consumer groups', group: 'Group', records: 'Records', entity: 'History', logging: 'Log levels of this node'};
 
 /** Replaced at each change, so that late answers for an earlier one can be dropped. */
 let place;
@@ -14,10 +14,10 @@ let samples = [];
 
 async function api(name, query = {}, method = 'GET') {
   const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${name}?${new URLSearchParams(query)}`;
-  const signal = AbortSignal.timeout(['records', 'entity'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
+  const signal = AbortSignal.timeout(method !== 'GET' || ['records', 'entity'].includes(name) ? SEARCH_TIMEOUT_MS : STATUS_TIMEOUT_MS);
   const response = await fetch(url, {method, signal});
   const body = await response.json().catch(() => ({error: `The server answers with status ${response.status}`}));
-  if (body.error) throw Object.assign(new Error(body.error), {refused: true});
+  if (body.error) throw Object.assign(new Error(body.error), {refused: true, status: response.status});
   return body;
 }
 
@@ -35,6 +35,7 @@ async function loadStatus() {
   try {
     const status = await api('status');
     showStatus(status);
+    showBackup(status.backup);
     showRate(status.records);
     document.body.classList.remove('stale');
   } catch (error) {
@@ -51,12 +52,22 @@ function offer(id, change) {
 }
 
 async function loadTable(at) {
-  const {total, from, pageRows, rows} = await api(at.view, {...at.query, filter: byId('filter').value, from: at.from});
+  const filter = byId('filter').value;
+  const {total, from, pageRows, foldable, rows} = await api(at.view, {...at.query, filter, from: at.from, fold: at.fold && !filter});
   if (at !== place) return;
+  show('fold', `${at.fold ? 'Show' : 'Hide'} ${number(foldable)} internal`);
+  offer('fold', foldable > 0 && !filter && {fold: !at.fold, from: 0});
   show('table', table(TABLES[at.view].headings, rows.map(TABLES[at.view].cells)));
   show('note', rows.length ? `${number(from + 1)} to ${number(from + rows.length)} of ${number(total)}` : 'None found');
   offer('previous', from > 0 && {from: Math.max(0, from - pageRows)});
   offer('next', from + pageRows < total && {from: from + pageRows});
+}
+
+async function loadTopic(at) {
+  const topic = await api('topic', at.query);
+  if (at !== place) return;
+  show('table', table(TABLES.topics.headings.slice(0, -1), [TABLES.topics.cells(topic).slice(0, -1)]), topic.settings && settingsTable(topic.settings));
+  show('note', topic.settings ? 'The size is that of one replica of each partition.' : 'Its settings need DESCRIBE_CONFIGS on the topic.');
 }
 
 /** Reads one partition after the other, until it has a page of records or has searched for long. */
@@ -82,7 +93,7 @@ async function loadHistory(at) {
   if (!at.query.entity) return show('note', 'Enter the persistence ID of an entity in the replicated journal.');
   const {highest, deletedTo, events, next, state} = await api('entity', {id: at.query.entity, from: at.from});
   if (at !== place) return;
-  const row = (it, name) => [name, el('time', date(it.timeMs)), it.type, it.tags.join(', '), el('code', it.value)];
+  const row = (it, name) => [name, el('time', date(it.timeMs)), it.type || '–', it.tags.join(', '), el('code', it.value)];
   const rows = [...events.map(it => row(it, number(it.sequenceNr))), ...state ? [row(state, `state ${number(state.sequenceNr)}`)] : []];
   show('table', table(['Number', 'Time', 'Type', 'Tags', 'Value'], rows));
   show('note', `The highest sequence number is ${number(highest)}.${deletedTo ? ` Events up to ${number(deletedTo)} are deleted.` : ''}`);
@@ -101,7 +112,7 @@ const showError = error => show('error', error.message);
 
 function load() {
   const at = place;
-  const loader = {records: loadRecords, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
+  const loader = {topic: loadTopic, records: loadRecords, entity: loadHistory, logging: loadLevels}[at.view] ?? loadTable;
   return loader(at).then(() => at === place && show('error'), error => at === place && showError(error));
 }
 
@@ -118,9 +129,10 @@ function navigate() {
   document.querySelectorAll('nav a').forEach(it => it.setAttribute('aria-current', it.hash.startsWith(`#${view}`) && 'page'));
   document.querySelectorAll('#search input, #lookup input, #filter').forEach(it => it.value = query[it.name] ?? '');
   show('title', `${TITLES[view]} ${query.id ?? ''}`);
-  ['table', 'note', 'error'].forEach(id => show(id));
-  ['previous', 'next'].forEach(id => offer(id, null));
-  move({view, query, from: 0, cursor: null});
+  ['table', 'note', 'error', 'outcome'].forEach(id => show(id));
+  ['fold', 'previous', 'next'].forEach(id => offer(id, null));
+  move({view, query, from: 0, cursor: null, fold: true});
+  loadRights(place.query.id ?? '');
 }
 
 async function refresh() {
@@ -130,7 +142,7 @@ async function refresh() {
 
 byId('filter').oninput = () => move({from: 0});
 byId('search').topic.oninput = byId('search').topic.onfocus = event =>
-  api('topics', {filter: event.target.value}).then(page => show('topics', page.rows.map(it => el('option', it))), showError);
+  api('topics', {filter: event.target.value}).then(page => show('topics', page.rows.map(it => el('option', it.name))), showError);
 byId('search').onsubmit = byId('lookup').onsubmit = event => {
   event.preventDefault();
   history.pushState(null, '', `#${event.target.dataset.views}?${new URLSearchParams([...new FormData(event.target)].filter(([, value]) => value))}`);

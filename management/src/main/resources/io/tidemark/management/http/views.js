@@ -28,6 +28,17 @@ function showStatus({healthy, summary, problems, reportedBy, counts, nodes, even
     it.controller < 0 ? '–' : `Node ${it.controller}`, `${number(it.downtimeMs)} ms`])));
 }
 
+function showBackup(backup) {
+  show('backup', Boolean(backup) && [
+    el('span.muted', backup.lastCompleteMs ? `Last backup: ${time(backup.lastCompleteMs)}, ${duration(backup.ageMs)} ago` : 'No backup yet'),
+    changeButton('Back up now', 'backup')]);
+}
+
+function drainButton({id, mode}) {
+  if (mode === 'DRAINING') return changeButton('Activate…', 'activate', id);
+  return mode === 'ACTIVE' && changeButton('Drain…', 'drain', id);
+}
+
 function nodeCard(node) {
   return el(`div.card.node.${node.state}`,
     el('div.spread',
@@ -38,7 +49,8 @@ function nodeCard(node) {
     replicaStrip(node),
     el('div.spread',
       el('span', 'Leads ', el('b', number(node.leaders))),
-      el('span', el('b', number(node.inSync)), ` of ${number(node.replicas)} replicas in sync`)),
+      el('span', el('b', number(node.inSync)), ` of ${number(node.replicas)} replicas in sync`),
+      drainButton(node)),
     diskLine(node.disk));
 }
 
@@ -64,6 +76,7 @@ function roleOf(replica, leader) {
   if (replica.failed) return ['CRITICAL', 'log failed'];
   if (replica.node === leader) return ['LEADER', 'leader'];
   if (replica.inSync) return ['INFO', 'in sync'];
+  if (replica.joining) return ['PLAIN', 'moving here'];
   return replica.endOffset < 0 ? ['CRITICAL', 'offline'] : ['WARNING', 'behind'];
 }
 
@@ -83,7 +96,23 @@ function progress({lag, stalledMs}) {
   return lag > 0 ? pill('INFO', 'behind') : pill('GOOD', 'up to date');
 }
 
+function retention({compacted, retentionBytes, retentionMs}) {
+  const limits = [retentionMs >= 0 && duration(retentionMs), retentionBytes >= 0 && `${size(retentionBytes)} per partition`].filter(Boolean);
+  return [compacted && 'compacted', limits.join(' or ')].filter(Boolean).join(', ') || 'unlimited';
+}
+
+const settingsTable = ({own, all}) => table(['Setting', 'Value', 'Source'], Object.entries(all).map(([name, value]) =>
+  [name, el('code', value), Object.hasOwn(own, name) ? pill('INFO', 'set for this topic') : el('span.muted', 'default')]));
+
 const TABLES = {
+  topics: {
+    headings: ['Topic', 'Partitions', 'Replicas', 'Size', 'Offsets', 'Retention', 'Own settings'],
+    cells: row => [
+      [link(row.name, 'topic', {id: row.name}), ' ', row.internal && pill('PLAIN', 'internal')],
+      number(row.partitions), row.replicas, size(row.bytes), link(number(row.offsets), 'records', {topic: row.name}),
+      row.settings ? retention(row.settings) : '–',
+      Object.entries(row.settings?.own ?? {}).map(([name, value]) => el('code', `${name} = ${value}`))],
+  },
   partitions: {
     headings: ['Partition', 'Epoch', 'Replicas: log end / high watermark'],
     cells: row => [

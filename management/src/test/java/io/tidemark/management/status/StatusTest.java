@@ -170,13 +170,13 @@ class StatusTest {
     reports(
         3,
         SOUND,
-        new ReplicaStatus(ORDERS, 0, 100, 100, null, false, failed, false, ArchiveStatus.NONE));
+        new ReplicaStatus(ORDERS, 0, 100, 100, 0, null, false, failed, false, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_FAILED, "cannot compact partition 0 of topic 'orders': no space");
     var overdue = new CompactionStatus(null, 300_000, "a transaction is open", 0, 0, 0, 0, 0);
     reports(
         3,
         SOUND,
-        new ReplicaStatus(ORDERS, 0, 100, 100, null, false, overdue, false, ArchiveStatus.NONE));
+        new ReplicaStatus(ORDERS, 0, 100, 100, 0, null, false, overdue, false, ArchiveStatus.NONE));
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
   }
 

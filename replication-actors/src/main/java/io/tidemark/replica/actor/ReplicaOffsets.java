@@ -15,6 +15,7 @@ final class ReplicaOffsets {
   private final AtomicLong start = new AtomicLong(-1);
   private final AtomicLong end = new AtomicLong(-1);
   private final AtomicLong highWatermark = new AtomicLong(-1);
+  private final AtomicLong bytes = new AtomicLong();
 
   private final AtomicBoolean aheadOfLeader = new AtomicBoolean();
   private final AtomicReference<CompactionStatus> compaction =
@@ -44,6 +45,7 @@ final class ReplicaOffsets {
     if (core.log() != null) {
       start.setRelease(core.log().startOffset());
       end.setRelease(core.log().endOffset());
+      bytes.setRelease(core.log().liveBytes());
       highWatermark.setRelease(core.highWatermark());
       compaction.setRelease(core.compactionStatus());
       aheadOfLeader.setRelease(core.isAheadOfLeader());
@@ -61,6 +63,7 @@ final class ReplicaOffsets {
         start.get(),
         end.get(),
         committed,
+        bytes.get(),
         failure,
         damaged,
         compaction.get(),

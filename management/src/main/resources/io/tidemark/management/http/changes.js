@@ -1,0 +1,70 @@
+// The changes that a visitor can request. The server checks the rights; the page only hides the buttons.
+
+const POLL_MS = 500;
+const BACKUP_TIMEOUT_MS = 600e3;
+
+function loadRights(group) {
+  const allow = rights => ['cluster', 'group'].forEach(it => document.body.classList.toggle(`may-${it}`, rights[it] === true));
+  api('rights', {group}).then(allow, () => allow({}));
+}
+
+function confirmed(question, effect, verb) {
+  show('question', question);
+  show('effect', effect);
+  show('yes', verb);
+  const dialog = byId('confirm');
+  dialog.returnValue = 'no';
+  dialog.showModal();
+  return new Promise(resolve => dialog.onclose = () => resolve(dialog.returnValue === 'yes'));
+}
+
+function showOutcome(tone, text) {
+  byId('outcome').className = tone;
+  show('outcome', text);
+}
+
+/** The change returns a sentence about its result. */
+async function run(change) {
+  showOutcome('INFO', 'Working…');
+  document.body.classList.add('changing');
+  try {
+    showOutcome('GOOD', await change());
+  } catch (error) {
+    showOutcome('CRITICAL', error.refused ? error.message : 'The node did not answer. The change may have happened or not.');
+  }
+  document.body.classList.remove('changing');
+}
+
+async function backUp() {
+  const until = performance.now() + BACKUP_TIMEOUT_MS;
+  let state = await api('backup', {}, 'PUT');
+  while (!state.done) {
+    if (performance.now() > until) throw Object.assign(new Error('The backup is not complete yet. Look at the problems above.'), {refused: true});
+    await new Promise(resolve => setTimeout(resolve, POLL_MS));
+    state = await api('backup', {task: state.task}, 'PUT').catch(error => error.status === 503 ? state : Promise.reject(error));
+  }
+  return 'The backup is complete.';
+}
+
+const CHANGES = {
+  drain: async node => await confirmed(`Drain node ${node}?`, 'Its replicas and its vote move to other nodes. It keeps running, and you can activate it again.', 'Drain')
+    && run(() => api('drain', {node}, 'PUT').then(() => `Node ${node} is draining.`)),
+  activate: async node => await confirmed(`Activate node ${node}?`, 'Replicas can move to it again.', 'Activate')
+    && run(() => api('drain', {node}, 'DELETE').then(() => `Node ${node} is active again.`)),
+  backup: () => run(backUp),
+};
+
+addEventListener('click', ({target}) => {
+  if (!document.body.classList.contains('changing')) CHANGES[target.dataset?.change]?.(target.dataset.node);
+});
+byId('reset').to.onchange = ({target}) => target.form.time.disabled = target.value !== 'time';
+byId('reset').onsubmit = async event => {
+  event.preventDefault();
+  const {to, time, topic} = event.target;
+  const query = {id: place.query.id, topic: topic.value, to: time.disabled ? to.value : new Date(time.value).toISOString()};
+  const where = time.disabled ? to.selectedOptions[0].text : date(new Date(time.value).getTime());
+  const effect = `In ${query.topic ? `topic ${query.topic}` : 'all its topics'}, its consumers will read records again or skip them. The old offsets are lost.`;
+  if (await confirmed(`Reset group ${query.id} to ${where}?`, effect, 'Reset')) {
+    run(() => api('offsets', query, 'PUT').then(it => `Group ${query.id} is reset in ${it.partitions} of its partitions.`));
+  }
+};
