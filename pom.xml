@@ -31,6 +31,7 @@
     <module>projection</module>
     <module>entities</module>
     <module>recipes</module>
+    <module>scaladsl</module>
     <module>management</module>
     <module>benchmarks</module>
     <module>system-tests</module>

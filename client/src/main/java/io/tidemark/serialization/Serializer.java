@@ -3,6 +3,7 @@ package io.tidemark.serialization;
 import akka.actor.typed.ActorSystem;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import io.tidemark.serialization.internal.JsonMappers;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
@@ -41,8 +42,8 @@ public interface Serializer<T> {
 
   /**
    * JSON, written by Jackson. It has all fields that are not transient, private ones too. Values of
-   * {@code java.time} become ISO 8601 text. It fails for Scala's options and collections: these
-   * need a mapper with Jackson's Scala module.
+   * {@code java.time} become ISO 8601 text. Scala's options and collections need the module {@code
+   * tidemark-scaladsl}; it fails for them otherwise.
    */
   static <T> Serializer<T> json(Class<T> type) {
     return json(type, Json.MAPPER);
@@ -51,7 +52,7 @@ public interface Serializer<T> {
   static <T> Serializer<T> json(Class<T> type, ObjectMapper mapper) {
     // A writer for the declared type would leave out the fields of a subclass.
     ObjectWriter writer =
-        Json.isPolymorphic(type, mapper) ? mapper.writerFor(type) : mapper.writer();
+        JsonMappers.isPolymorphic(type, mapper) ? mapper.writerFor(type) : mapper.writer();
     return (topic, data) -> ByteBuffer.wrap(writer.writeValueAsBytes(data));
   }
 

@@ -26,7 +26,7 @@ class ApplicationProcessesTest {
           .withPort("counter.port")
           .withSettings(id -> "counter.name = counter-" + id)
           .withArguments(id -> List.of("--verbose"))
-          .withJvmOptions("-Xmx256m");
+          .withJvmOptions("-Xmx256m", "-XX:+UseSerialGC");
 
   @BeforeEach
   void awaitAllNodes() {

@@ -9,12 +9,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Java in the documentation is Java that a test has run. */
 class DocExamplesTest {
   private static final Pattern JAVA = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
+  private static final Pattern SCALA = Pattern.compile("```scala\\R(.*?)```", Pattern.DOTALL);
 
   /** Without indentation, which depends on where it stands. */
   private static String lines(String text) {
@@ -45,6 +48,22 @@ class DocExamplesTest {
     assertTrue(examples.size() >= least, page + " has " + examples.size() + " examples");
     examples.forEach(
         example -> assertTrue(source.contains(example), test + " does not have: " + example));
+  }
+
+  @Test
+  void every_example_of_the_page_on_scala_is_in_the_example_project() throws IOException {
+    StringBuilder all = new StringBuilder();
+    try (Stream<Path> files = Files.walk(Path.of("../examples/scala/src"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        all.append(lines(Files.readString(file))).append('\n');
+      }
+    }
+    String page = Files.readString(Path.of("../docs/how-to/scala.md"));
+
+    List<String> examples = SCALA.matcher(page).results().map(it -> lines(it.group(1))).toList();
+
+    assertTrue(examples.size() >= 6, "the page has " + examples.size() + " examples");
+    examples.forEach(it -> assertTrue(all.indexOf(it) >= 0, "examples/scala does not have: " + it));
   }
 
   private static String example(String block) {

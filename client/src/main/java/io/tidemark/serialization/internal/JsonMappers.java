@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
@@ -20,16 +21,29 @@ public final class JsonMappers {
   private JsonMappers() {}
 
   public static ObjectMapper create() {
-    return JsonMapper.builder()
-        .addModules(new ParameterNamesModule(), new Jdk8Module(), new JavaTimeModule())
-        .addModule(new SimpleModule().setSerializerModifier(new RejectScalaLibrary()))
-        // By default, Jackson leaves out a private field without a getter, and reports nothing.
-        .visibility(PropertyAccessor.FIELD, Visibility.ANY)
-        .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-        .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
-        // A reader must accept properties that a newer writer has added.
-        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .build();
+    ObjectMapper mapper =
+        JsonMapper.builder()
+            .addModules(new ParameterNamesModule(), new Jdk8Module(), new JavaTimeModule())
+            .addModule(new SimpleModule().setSerializerModifier(new RejectScalaLibrary()))
+            // By default, Jackson leaves out a private field without a getter, and reports nothing.
+            .visibility(PropertyAccessor.FIELD, Visibility.ANY)
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+            // A reader must accept properties that a newer writer has added.
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build();
+    ScalaSupport.FOUND.ifPresent(scala -> scala.addTo(mapper));
+    return mapper;
+  }
+
+  /** Whether the mapper writes the subtype's name with each value of this type. */
+  public static boolean isPolymorphic(Class<?> type, ObjectMapper mapper) {
+    try {
+      return mapper.getSerializerProviderInstance().findTypeSerializer(mapper.constructType(type))
+          != null;
+    } catch (JsonMappingException e) {
+      throw new IllegalArgumentException("Jackson cannot write " + type.getName(), e);
+    }
   }
 
   /** This mapper could write Scala's options and collections, but could not read them again. */
@@ -38,11 +52,11 @@ public final class JsonMappers {
     public JsonSerializer<?> modifySerializer(
         SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
       String name = bean.getBeanClass().getName();
-      if (name.startsWith("scala.")) {
+      if (name.startsWith("scala.") && ScalaSupport.FOUND.isEmpty()) {
         throw new IllegalArgumentException(
             name
-                + " needs Jackson's Scala module. Register DefaultScalaModule in an ObjectMapper,"
-                + " and pass that to Serializer.json and Deserializer.json");
+                + " needs Jackson's Scala module. Add the dependency tidemark-scaladsl, or register"
+                + " DefaultScalaModule in an ObjectMapper for Serializer.json and Deserializer.json");
       }
       return serializer;
     }

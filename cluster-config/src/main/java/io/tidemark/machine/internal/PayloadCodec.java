@@ -11,15 +11,18 @@ import akka.serialization.Serializers;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
 import io.tidemark.coordinator.machine.Payload;
 import io.tidemark.protocol.Parts;
 import io.tidemark.serialization.internal.JsonMappers;
+import io.tidemark.serialization.internal.ScalaSupport;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Serializes the messages and states of machines: with Akka's serializer for a class that has a
@@ -30,10 +33,19 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public class PayloadCodec {
   private static final ObjectMapper JSON = PersistentCollections.addTo(JsonMappers.create());
+  private static final ObjectWriter WRITER = JSON.writer();
   private static final Payload NULL = new Payload("-", Parts.NONE);
 
   /** The usual reply, which JSON cannot express. No class has this name. */
   private static final Payload DONE = new Payload("+", Parts.NONE);
+
+  private static final ClassValue<Boolean> POLYMORPHIC =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return JsonMappers.isPolymorphic(type, JSON);
+        }
+      };
 
   /** Null without an actor system. */
   private final Serialization akka;
@@ -59,7 +71,10 @@ public class PayloadCodec {
 
   /** The type argument with which a class implements an interface. */
   public static JavaType argumentOf(Class<?> type, Class<?> generic) {
-    return typeOf(type).findSuperType(generic).containedTypeOrUnknown(0);
+    JavaType erased = typeOf(type).findSuperType(generic).containedTypeOrUnknown(0);
+    return ScalaSupport.FOUND
+        .map(scala -> scala.argumentOf(type, generic, erased, JSON.getTypeFactory()))
+        .orElse(erased);
   }
 
   /** The name that {@link #encode} was given. */
@@ -76,8 +91,12 @@ public class PayloadCodec {
           name + '#' + bound.identifier() + ':' + manifest,
           ByteBuffer.wrap(akka.serialize(value).get()));
     }
+    return encodeJson(name, value, WRITER);
+  }
+
+  private static Payload encodeJson(String name, Object value, ObjectWriter writer) {
     try {
-      return new Payload(name, ByteBuffer.wrap(JSON.writeValueAsBytes(value)));
+      return new Payload(name, ByteBuffer.wrap(writer.writeValueAsBytes(value)));
     } catch (IOException e) {
       throw failure("write", value.getClass(), e);
     }
@@ -128,9 +147,21 @@ public class PayloadCodec {
             || declared.getRawClass().isInstance(value)
                 && (declared.isContainerType() || declared.isReferenceType());
     if (isDeclared) {
-      return encode("", value);
+      boolean needsType =
+          declared.getContentType() != null && bindingOf(type) == null && namesSubtypes(declared);
+      return needsType ? encodeJson("", value, JSON.writerFor(declared)) : encode("", value);
     }
     return encode(PersistentCollections.publicTypeOf(type).getName(), value);
+  }
+
+  /**
+   * Whether the elements of a collection carry the names of their classes. Jackson writes these
+   * only if it knows the declared type. For other elements, it would then omit a subclass's fields.
+   */
+  private static boolean namesSubtypes(JavaType type) {
+    return type.getContentType() != null
+        ? namesSubtypes(type.getContentType())
+        : POLYMORPHIC.get(type.getRawClass());
   }
 
   /** Reads the result of {@link #encodeValue}, from a node of the cluster. */
@@ -162,13 +193,21 @@ public class PayloadCodec {
     return akka == null ? null : bindings.computeIfAbsent(type, this::findBinding).orElse(null);
   }
 
+  /** Akka warns when it finds only Java's serialization, as for each case class of Scala. */
+  private boolean hasOwnBinding(Class<?> type) {
+    return CollectionConverters.asJava(akka.bindings()).stream()
+        .anyMatch(it -> it._1().isAssignableFrom(type) && !isJavas(it._2()));
+  }
+
+  private static boolean isJavas(Serializer serializer) {
+    return serializer instanceof JavaSerializer || serializer instanceof DisabledJavaSerializer;
+  }
+
   private Optional<Serializer> findBinding(Class<?> type) {
     try {
-      return type.getName().startsWith("java.")
+      return type.getName().startsWith("java.") || !hasOwnBinding(type)
           ? Optional.empty()
-          : Optional.of(akka.serializerFor(type))
-              .filter(
-                  it -> !(it instanceof JavaSerializer || it instanceof DisabledJavaSerializer));
+          : Optional.of(akka.serializerFor(type)).filter(it -> !isJavas(it));
     } catch (NotSerializableException e) {
       return Optional.empty();
     }

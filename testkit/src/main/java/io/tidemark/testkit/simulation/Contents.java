@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * All that an object contains, as a text. It reads the fields, so it relies on neither the
@@ -59,9 +60,27 @@ final class Contents {
     if (!path.add(value)) {
       return "(cycle)";
     }
-    String text = parts(value);
+    String text = parts(withoutScala(value));
     path.remove(value);
     return text;
+  }
+
+  /** Equal collections of Scala may have different classes, and another order. */
+  private static Object withoutScala(Object value) {
+    if (value instanceof scala.collection.Map<?, ?> map) {
+      return CollectionConverters.asJava(map);
+    }
+    if (value instanceof scala.collection.Set<?> set) {
+      return CollectionConverters.asJava(set);
+    }
+    if (value instanceof scala.collection.Iterable<?> all) {
+      return CollectionConverters.asJavaCollection(all);
+    }
+    if (value instanceof scala.Product it && it.getClass().getName().startsWith("scala.")) {
+      return List.of(
+          it.productPrefix(), CollectionConverters.asJava(it.productIterator().toList()));
+    }
+    return value;
   }
 
   private String parts(Object value) {

@@ -1,0 +1,23 @@
+package io.tidemark.serialization.internal;
+
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import java.util.Optional;
+import java.util.ServiceLoader;
+
+/** JSON for Scala's types. The module {@code scaladsl} provides it as a service. */
+public interface ScalaSupport {
+  /** Empty without that module. */
+  Optional<ScalaSupport> FOUND =
+      ServiceLoader.load(ScalaSupport.class, ScalaSupport.class.getClassLoader()).findFirst();
+
+  void addTo(ObjectMapper mapper);
+
+  /**
+   * The type argument with which a class implements an interface.
+   *
+   * @param erased as the class file has it, with {@code Object} for each of Scala's primitive types
+   */
+  JavaType argumentOf(Class<?> type, Class<?> generic, JavaType erased, TypeFactory types);
+}

@@ -1,0 +1,70 @@
+package io.tidemark.scaladsl
+
+import io.tidemark.machine
+import io.tidemark.scaladsl.internal.ScalaTypes
+import scala.concurrent.duration.FiniteDuration
+import scala.reflect.ClassTag
+
+/**
+ * A type of replicated state machine, with events `E` and the state `S`. Immutable. A handler for a
+ * sealed trait gets all of its cases.
+ *
+ * {{{
+ * MachineType[Added, Long]("counter", 0)
+ *   .onCommand[Add] { (_, add, effect) => effect.persist(Added(add.n)).thenReply(sum => sum) }
+ *   .onQuery[Get.type] { (sum, _) => sum }
+ *   .onEvent[Added] { (sum, added) => sum + added.n }
+ * }}}
+ */
+final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
+  def name: String = asJava.name
+  def topic: String = asJava.topic
+
+  /** Adds the handler of a command. Its reply must fit the type in `Command[R]`. */
+  def onCommand[C]: OnCommand[C] = new OnCommand[C]
+
+  /** Adds the handler of a query. Its answer must fit the type in `Query[R]`. */
+  def onQuery[Q]: OnQuery[Q] = new OnQuery[Q]
+
+  /** Adds the handler of an event. It must be deterministic, because it runs on each replica. */
+  def onEvent[T <: E: ClassTag](handler: (S, T) => S): MachineType[E, S] =
+    forEachCase[T, T](_.onEvent[T](_, (state: S, event: T) => handler(state, event)))
+
+  def withPartitions(partitions: Int): MachineType[E, S] = new MachineType(asJava.withPartitions(partitions))
+  def withEventRetention(retention: FiniteDuration): MachineType[E, S] = new MachineType(asJava.withEventRetention(retention))
+  def withMaxInMemory(machines: Int): MachineType[E, S] = new MachineType(asJava.withMaxInMemory(machines))
+  def withIdempotencyRetention(retention: FiniteDuration): MachineType[E, S] =
+    new MachineType(asJava.withIdempotencyRetention(retention))
+  def withVersion(version: Int): MachineType[E, S] = new MachineType(asJava.withVersion(version))
+
+  /** A step of its own, so that the caller names only the command, and the compiler finds the reply. */
+  final class OnCommand[C] private[MachineType] {
+    def apply[A, R](handler: (S, C, Effects[E, S]) => Effect[E, S, _ <: A])(
+        implicit tag: ClassTag[C],
+        isCommand: C <:< Command[R],
+        replyFits: A <:< R): MachineType[E, S] = {
+      val any: machine.CommandHandler[E, S, Command[R], R] =
+        (state, command, effect) => handler(state, command.asInstanceOf[C], effect).asInstanceOf[Effect[E, S, R]]
+      forEachCase[C, Command[R]](_.onCommand[R, Command[R]](_, any))
+    }
+  }
+
+  final class OnQuery[Q] private[MachineType] {
+    def apply[A, R](handler: (S, Q) => A)(
+        implicit tag: ClassTag[Q],
+        isQuery: Q <:< Query[R],
+        answerFits: A <:< R): MachineType[E, S] =
+      forEachCase[Q, Query[R]](
+        _.onQuery[R, Query[R]](_, (state: S, query: Query[R]) => answerFits(handler(state, query.asInstanceOf[Q]))))
+  }
+
+  private def forEachCase[T, As](add: (machine.MachineType[E, S], Class[As]) => machine.MachineType[E, S])(
+      implicit tag: ClassTag[T]): MachineType[E, S] =
+    new MachineType(ScalaTypes.casesOf(tag.runtimeClass).map(_.asInstanceOf[Class[As]]).foldLeft(asJava)(add))
+}
+
+object MachineType {
+
+  /** A type without handlers. Each machine has the state `empty` before its first event. */
+  def apply[E, S](name: String, empty: S): MachineType[E, S] = new MachineType(machine.MachineType.of[E, S](name, empty))
+}

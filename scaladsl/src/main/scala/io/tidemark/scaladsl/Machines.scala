@@ -1,0 +1,57 @@
+package io.tidemark.scaladsl
+
+import akka.NotUsed
+import akka.actor.ClassicActorSystemProvider
+import akka.stream.scaladsl.{Flow, Source}
+import io.tidemark.machine
+import io.tidemark.scaladsl.internal.Conversions._
+import scala.concurrent.Future
+import scala.concurrent.duration.FiniteDuration
+import scala.jdk.CollectionConverters._
+
+/** The entry point for replicated state machines. */
+final class Machines private (val asJava: machine.Machines) {
+
+  /** Starts a type on this node. Call it on each node at each start. */
+  def init(machineType: MachineType[_, _]): MachineSet = new MachineSet(asJava.init(machineType.asJava))
+}
+
+object Machines {
+
+  /** The machines of this system's node. It starts the node. */
+  def apply(system: ClassicActorSystemProvider): Machines = new Machines(machine.Machines.get(typed(system)))
+
+  /** Calls machines from outside of the cluster. `bootstrap` has `host:port` of some client ports. */
+  def connect(system: ClassicActorSystemProvider, bootstrap: Iterable[String]): Machines =
+    new Machines(machine.Machines.connect(typed(system), bootstrap.toList.asJava))
+}
+
+/** All machines of one type. */
+final class MachineSet private[scaladsl] (val asJava: machine.MachineSet) {
+  def refFor(id: String): MachineRef = new MachineRef(asJava.refFor(id))
+}
+
+/** One machine, wherever it runs. Its futures fail with `MachineException`. */
+final class MachineRef private[scaladsl] (val asJava: machine.MachineRef) {
+  def id: String = asJava.id
+  def withTimeout(limit: FiniteDuration): MachineRef = new MachineRef(asJava.withTimeout(limit))
+
+  /** Runs a command once, through retries and fail-overs. */
+  def ask[R](command: Command[R]): Future[R] = asJava.ask(command).future
+
+  /** Runs a command, unless this machine has run one with the key. Then it returns that reply. */
+  def ask[R](command: Command[R], idempotencyKey: String): Future[R] = asJava.ask(command, idempotencyKey).future
+
+  /** Reads linearizably. */
+  def ask[R](query: Query[R]): Future[R] = asJava.ask(query).future
+
+  /** Reads this node's copy, which may be old. It includes all up to another caller's `position`. */
+  def askLocal[R](query: Query[R], position: Long = 0): Future[R] = asJava.askLocal(query, position).future
+  def position: Long = asJava.position
+
+  /** Runs the commands of a stream in order, and emits their replies. */
+  def flow[R](inFlight: Int): Flow[Command[R], R, NotUsed] = asJava.flow[R, Command[R]](inFlight).asScala
+
+  /** Emits the current answer, and then each different one. */
+  def watch[R](query: Query[R]): Source[R, NotUsed] = asJava.watch(query).asScala
+}

@@ -1,0 +1,99 @@
+package io.tidemark.scaladsl.internal
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo
+import com.fasterxml.jackson.core.Version
+import com.fasterxml.jackson.databind._
+import com.fasterxml.jackson.databind.`type`.TypeFactory
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize
+import com.fasterxml.jackson.databind.cfg.MapperConfig
+import com.fasterxml.jackson.databind.introspect._
+import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder
+import com.fasterxml.jackson.databind.jsontype.{NamedType, TypeResolverBuilder}
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier
+import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer
+import com.fasterxml.jackson.databind.ser.std.{BeanSerializerBase, ToEmptyObjectSerializer}
+import com.fasterxml.jackson.module.scala.DefaultScalaModule
+import io.tidemark.serialization.internal.ScalaSupport
+import java.lang.reflect.{Executable, Modifier}
+import scala.jdk.CollectionConverters._
+
+/** Jackson's Scala module, and the rules without which it would return other values than it got. */
+final class ScalaJson extends ScalaSupport {
+  override def addTo(mapper: ObjectMapper): Unit = mapper.registerModules(DefaultScalaModule, ScalaJson.Rules)
+
+  override def argumentOf(owner: Class[_], generic: Class[_], erased: JavaType, types: TypeFactory): JavaType =
+    ScalaTypes.ofArgument(owner, generic, erased, types)
+}
+
+private object ScalaJson {
+  object Rules extends com.fasterxml.jackson.databind.Module {
+    override def getModuleName: String = "tidemark-scala"
+
+    override def version: Version = Version.unknownVersion
+
+    override def setupModule(context: com.fasterxml.jackson.databind.Module.SetupContext): Unit = {
+      // Last, so that the application's annotations win.
+      context.appendAnnotationIntrospector(new Declarations)
+      context.addBeanSerializerModifier(new Beans)
+    }
+  }
+
+  /** Restores primitive type arguments, and names the case of each sealed type in "@type". */
+  final class Declarations extends NopAnnotationIntrospector {
+    override def refineDeserializationType(config: MapperConfig[_], at: Annotated, erased: JavaType): JavaType =
+      at match {
+        case member: AnnotatedMember if !member.hasAnnotation(classOf[JsonDeserialize]) =>
+          ScalaTypes.ofMember(member.getDeclaringClass, nameOf(member), erased, config.getTypeFactory)
+        case _ => erased
+      }
+
+    private def nameOf(member: AnnotatedMember): String = member match {
+      case parameter: AnnotatedParameter =>
+        parameter.getOwner.getMember.asInstanceOf[Executable].getParameters()(parameter.getIndex).getName
+      case other => other.getName.stripSuffix("_$eq")
+    }
+
+    override def findTypeResolver(config: MapperConfig[_], at: AnnotatedClass, base: JavaType): TypeResolverBuilder[_] =
+      if (!hasCaseName(at)) null
+      else {
+        val byName = new StdTypeResolverBuilder()
+          .init(JsonTypeInfo.Id.NAME, null)
+          .inclusion(JsonTypeInfo.As.PROPERTY)
+          .typeProperty("@type")
+        // A class may have joined its family after it was written.
+        if (Modifier.isAbstract(at.getModifiers)) byName else byName.defaultImpl(at.getRawType)
+      }
+
+    override def findSubtypes(at: Annotated): java.util.List[NamedType] = at match {
+      case family: AnnotatedClass if hasCaseName(family) && ScalaTypes.isSealed(family.getRawType) =>
+        val cases = ScalaTypes.casesOf(family.getRawType)
+        require(
+          cases.map(caseName).distinct.size == cases.size,
+          s"two cases of ${family.getName} have the same simple name; rename one")
+        cases.map(it => new NamedType(it, caseName(it))).asJava
+      case _ => null
+    }
+
+    override def findTypeName(at: AnnotatedClass): String = if (hasCaseName(at)) caseName(at.getRawType) else null
+
+    private def hasCaseName(at: AnnotatedClass): Boolean =
+      !at.hasAnnotation(classOf[JsonTypeInfo]) && !at.hasAnnotation(classOf[JsonDeserialize]) &&
+        ScalaTypes.isInSealedFamily(at.getRawType)
+
+    private def caseName(of: Class[_]): String = of.getSimpleName.stripSuffix("$")
+  }
+
+  /** Allows case objects. Rejects the classes of Scala's library that could not be read again. */
+  final class Beans extends BeanSerializerModifier {
+    override def modifySerializer(
+        config: SerializationConfig,
+        bean: BeanDescription,
+        serializer: JsonSerializer[_]): JsonSerializer[_] = serializer match {
+      case _: BeanSerializerBase if ScalaTypes.isLibrary(bean.getBeanClass) =>
+        throw new IllegalArgumentException(s"${bean.getBeanClass.getName} has no JSON form; store plain values instead")
+      case _: UnknownSerializer if classOf[Product].isAssignableFrom(bean.getBeanClass) =>
+        new ToEmptyObjectSerializer(bean.getBeanClass) {}
+      case _ => serializer
+    }
+  }
+}

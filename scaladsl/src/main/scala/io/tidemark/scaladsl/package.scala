@@ -1,0 +1,110 @@
+package io.tidemark
+
+import akka.actor.ClassicActorSystemProvider
+import io.tidemark.scaladsl.internal.Conversions._
+import java.time.Instant
+import scala.concurrent.duration.FiniteDuration
+import scala.jdk.CollectionConverters._
+import scala.jdk.DurationConverters._
+import scala.language.implicitConversions
+import scala.reflect.ClassTag
+
+/**
+ * Tidemark with Scala's types. Import `io.tidemark.scaladsl._`, and start at [[Tidemark]].
+ *
+ * Each class has the name, the guarantees and the errors of its class in the Java API, and `asJava`
+ * returns that. Settings and records are the Java classes themselves.
+ */
+package object scaladsl {
+
+  /** Lets settings and timers take `5.seconds`. */
+  implicit def tidemarkDuration(duration: FiniteDuration): java.time.Duration = duration.toJava
+
+  type Command[R] = machine.Command[R]
+  type Query[R] = machine.Query[R]
+  type Effect[E, S, R] = machine.Effect[E, S, R]
+  type Effects[E, S] = machine.Effects[E, S]
+  type MachineException = machine.MachineException
+
+  type CommittableMessage[K, V] = client.CommittableMessage[K, V]
+  type CommittableOffset = client.CommittableOffset
+  type ConsumerRecord[K, V] = client.ConsumerRecord[K, V]
+  type RecordMetadata = client.RecordMetadata
+  type Subscription = client.Subscription
+  type TopicException = client.TopicException
+  type Versioned[V] = recipes.Versioned[V]
+
+  type Serializer[T] = serialization.Serializer[T]
+  object Serializer {
+    def string: Serializer[String] = serialization.Serializer.string()
+    def bytes: Serializer[Array[Byte]] = serialization.Serializer.bytes()
+
+    /** For case classes and sealed traits, with options and collections in them. */
+    def json[T: ClassTag]: Serializer[T] = serialization.Serializer.json(plainClass[T])
+    def ofSystem[T](system: ClassicActorSystemProvider): Serializer[T] =
+      serialization.Serializer.ofSystem[T](typed(system))
+  }
+
+  type Deserializer[T] = serialization.Deserializer[T]
+  object Deserializer {
+    def string: Deserializer[String] = serialization.Deserializer.string()
+    def bytes: Deserializer[Array[Byte]] = serialization.Deserializer.bytes()
+    def json[T: ClassTag]: Deserializer[T] = serialization.Deserializer.json(plainClass[T])
+    def ofSystem[T](system: ClassicActorSystemProvider)(implicit tag: ClassTag[T]): Deserializer[T] =
+      serialization.Deserializer.ofSystem(typed(system), tag.runtimeClass.asInstanceOf[Class[T]])
+  }
+
+  type ProducerSettings[K, V] = client.ProducerSettings[K, V]
+  object ProducerSettings {
+    def apply[K, V](tidemark: TidemarkClient, keys: Serializer[K], values: Serializer[V]): ProducerSettings[K, V] =
+      client.ProducerSettings.create(tidemark.asJava, keys, values)
+  }
+
+  type ConsumerSettings[K, V] = client.ConsumerSettings[K, V]
+  object ConsumerSettings {
+    def apply[K, V](tidemark: TidemarkClient, keys: Deserializer[K], values: Deserializer[V]): ConsumerSettings[K, V] =
+      client.ConsumerSettings.create(tidemark.asJava, keys, values)
+  }
+
+  type CommitterSettings = client.CommitterSettings
+  object CommitterSettings {
+    def apply(tidemark: TidemarkClient): CommitterSettings = client.CommitterSettings.create(tidemark.asJava)
+  }
+
+  type ProducerRecord[K, V] = client.ProducerRecord[K, V]
+  object ProducerRecord {
+    def apply[K, V](topic: String, key: K, value: V): ProducerRecord[K, V] =
+      new client.ProducerRecord[K, V](topic, key, value)
+    def apply[K, V](topic: String, partition: Int, key: K, value: V): ProducerRecord[K, V] =
+      new client.ProducerRecord[K, V](topic, partition, key, value)
+  }
+
+  type ProducerMessage[K, V, P] = client.ProducerMessage[K, V, P]
+  object ProducerMessage {
+    def apply[K, V, P](record: ProducerRecord[K, V], passThrough: P): ProducerMessage[K, V, P] =
+      new client.ProducerMessage(record, passThrough)
+  }
+
+  type NewTopic = client.NewTopic
+  object NewTopic {
+    def apply(name: String, partitions: Int, replicationFactor: Int, configs: Map[String, String] = Map.empty): NewTopic =
+      client.NewTopic.of(name, partitions, replicationFactor).withConfigs(configs.asJava)
+  }
+
+  type TopicPartition = client.TopicPartition
+  object TopicPartition {
+    def apply(topic: String, partition: Int): TopicPartition = new client.TopicPartition(topic, partition)
+  }
+
+  object Subscriptions {
+    def topics(names: String*): Subscription = client.Subscriptions.topics(names.toSet.asJava)
+    def assignmentWithOffset(offsets: Map[TopicPartition, Long]): Subscription =
+      client.Subscriptions.assignmentWithOffset(offsets.transform((_, it) => Long.box(it)).asJava)
+    def assignmentOffsetsForTimes(times: Map[TopicPartition, Instant]): Subscription =
+      client.Subscriptions.assignmentOffsetsForTimes(times.asJava)
+    def assignmentFromEarliest(partitions: TopicPartition*): Subscription =
+      client.Subscriptions.assignmentFromEarliest(partitions: _*)
+    def assignmentFromLatest(partitions: TopicPartition*): Subscription =
+      client.Subscriptions.assignmentFromLatest(partitions: _*)
+  }
+}
