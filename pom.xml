@@ -476,7 +476,8 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.11.0</version>
+        <!-- From this version on, it sorts the sources. Their order changes the class files of sealed types. -->
+        <version>3.13.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
