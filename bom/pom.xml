@@ -96,6 +96,11 @@
           </exclusion>
         </exclusions>
       </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>1.15.0</version>
+      </dependency>
       <!-- akka -->
       <!-- Akka Management asks for a version with a known weakness. -->
       <dependency>

@@ -35,6 +35,7 @@ class BomTest {
   @CsvSource({
     "akka.version, akka-(?:bom|serialization-jackson)_2.13",
     "akka.http.version, akka-http[a-z-]*_2.13",
+    "lz4.version, lz4-java",
     "jackson.version, jackson-bom"
   })
   void the_bom_has_the_versions_of_the_main_pom(String property, String artifacts)
