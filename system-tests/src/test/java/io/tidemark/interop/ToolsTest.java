@@ -140,13 +140,17 @@ class ToolsTest {
             : printed);
   }
 
-  /** Removes what also differs between two Kafka clusters, and the brokers' names for defaults. */
+  /**
+   * Removes what also differs between two Kafka clusters, the brokers' names for defaults, and the
+   * default that Kafka sets by itself.
+   */
   private static String comparable(String printed) {
     return SET.matcher(printed)
         .replaceAll(it -> String.join(",", new TreeSet<>(List.of(it.group().split(",")))))
         .replaceAll("TopicId: \\S+", "TopicId: ID")
         .replaceAll("127\\.0\\.0\\.1:\\d+ +\\(\\d\\)", "COORDINATOR")
         .replaceAll("\"log_dirs\":\\[[^]]*]", "DIRECTORIES")
+        .replaceAll("\n.*=\\{DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=1}", "")
         .replaceAll(", \\w*(DEFAULT|BROKER)_CONFIG:[^,}]*", "")
         .replaceAll("[ \\t]+", " ")
         .strip();
