@@ -28,7 +28,12 @@ final class StatusText {
       lines.add("%-9s What to do: %s".formatted("", problem.advice()));
       lines.add("");
     }
-    String row = "%-5s %-12s %-11s %6s %14s %11s  %s";
+    // Nodes without storage have long ids.
+    int width =
+        status.nodes().stream()
+            .mapToInt(it -> String.valueOf(it.id()).length())
+            .reduce(5, Math::max);
+    String row = "%-" + width + "s %-12s %-11s %6s %14s %11s  %s";
     lines.add(row.formatted("node", "state", "quorum", "leads", "in sync", "free disk", "address"));
     for (Status.Node node : status.nodes()) {
       String vote = node.voter() ? "voter" : "-";
