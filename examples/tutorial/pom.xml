@@ -9,20 +9,13 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
-  <!-- Akka's modules need one common version, and so do Jackson's. -->
+  <!-- It sets the versions of Tidemark, Akka and Jackson, so that they fit each other. -->
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-bom</artifactId>
         <version>0.1.0-SNAPSHOT</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
-        <artifactId>jackson-bom</artifactId>
-        <version>2.23.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
