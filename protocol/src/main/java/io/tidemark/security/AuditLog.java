@@ -6,6 +6,8 @@ import io.tidemark.protocol.Access;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.WriteMarkerRequest;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.EnumSet;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -17,7 +19,12 @@ final class AuditLog {
   private static final Set<Operation> CHANGES =
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
 
+  private static final int MAX_TASKS = 32;
+
   private final RateLimitedLogger denials = new RateLimitedLogger(LOG);
+
+  /** The last lines about tasks of the backup, whose callers repeat a request until it is done. */
+  private final Deque<String> tasks = new ArrayDeque<>();
 
   static boolean covers(Caller caller, Access access, Request<?> request) {
     boolean isDryRun = request instanceof ControllerRequest it && it.validateOnly();
@@ -41,8 +48,20 @@ final class AuditLog {
                       access,
                       error == ErrorCode.NONE ? "done" : "result unknown (" + error + ")",
                       textOf(request)));
-      LOG.info(line);
+      if (!(request instanceof ControllerRequest.RunBackupTask) || isNew(line)) {
+        LOG.info(line);
+      }
     }
+  }
+
+  private synchronized boolean isNew(String line) {
+    if (tasks.contains(line)) {
+      return false;
+    }
+    if (tasks.size() == MAX_TASKS) {
+      tasks.removeFirst();
+    }
+    return tasks.add(line);
   }
 
   private static Object textOf(Request<?> request) {

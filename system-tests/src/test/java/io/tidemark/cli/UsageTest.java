@@ -1,11 +1,8 @@
 package io.tidemark.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,25 +12,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class UsageTest {
   @TempDir private Path dir;
-
-  private record CommandResult(int exitCode, String output, String error) {}
-
-  /** In this process: a JVM for each line would take half a minute together. */
-  private static CommandResult execute(String... arguments) {
-    PrintStream out = System.out;
-    PrintStream err = System.err;
-    ByteArrayOutputStream output = new ByteArrayOutputStream();
-    ByteArrayOutputStream error = new ByteArrayOutputStream();
-    System.setOut(new PrintStream(output, true, UTF_8));
-    System.setErr(new PrintStream(error, true, UTF_8));
-    try {
-      int exitCode = Main.execute(arguments);
-      return new CommandResult(exitCode, output.toString(UTF_8), error.toString(UTF_8));
-    } finally {
-      System.setOut(out);
-      System.setErr(err);
-    }
-  }
 
   @ParameterizedTest
   @CsvSource(
@@ -74,8 +52,16 @@ class UsageTest {
         "bench endtoend --rate -1 | --rate -1; allowed: 0 to 10000000",
         "bench read --source all | --source all; allowed: plain, committable",
         "bench read --backlog 0 | --backlog 0; allowed: 1 to 100000",
+        "bench backup --backups 0 | --backups 0; allowed: 1 to 1000",
         "bench idle --partitions 0 | --partitions 0; allowed: 1 to 5000",
         "bench latency --directory FILE | FILE: not a directory that can be written to",
+        "backup | Missing required option: '--at",
+        "backup show --at h:1 | show; allowed: list, verify",
+        "backup --at h:1 --from d | --from needs list or verify",
+        "restore --at h:1 | --from is missing",
+        "restore --at h:1 --from d --time 2030-01-31T09:30 | allowed: a time with its zone",
+        "restore --at h:1 --topic orders | --topic and --as need each other",
+        "restore --at h:1 --from d --finish | --finish comes after a restore",
         "log | list, dump or verify is missing",
         "log list | Missing required parameter: 'DIR'",
         "log verify no-such-directory | no-such-directory: no such directory",
@@ -98,7 +84,7 @@ class UsageTest {
     Path file = Files.writeString(dir.resolve("FILE"), "{ is no configuration");
     String[] words = arguments.replace("FILE", file.toString()).trim().split(" +");
 
-    CommandResult result = execute(arguments.isEmpty() ? new String[0] : words);
+    CommandResult result = CommandResult.of(arguments.isEmpty() ? new String[0] : words);
 
     assertEquals(2, result.exitCode(), result::error);
     assertEquals("", result.output());
@@ -121,7 +107,7 @@ class UsageTest {
         "bench throughput --help"
       })
   void help_and_version_are_no_failure(String arguments) throws Exception {
-    CommandResult result = execute(arguments.split(" "));
+    CommandResult result = CommandResult.of(arguments.split(" "));
 
     assertEquals(0, result.exitCode(), result::error);
     assertEquals("", result.error());

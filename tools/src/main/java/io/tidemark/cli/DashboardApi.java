@@ -30,6 +30,13 @@ final class DashboardApi {
       description = "The management port of any node (node --http), or its URL.")
   private String at;
 
+  /** The node cannot serve the request now, for example for lack of a controller. */
+  static final class UnavailableException extends IOException {
+    private UnavailableException(String message) {
+      super(message);
+    }
+  }
+
   String at() {
     return at;
   }
@@ -55,7 +62,13 @@ final class DashboardApi {
    * @param field one that each good answer has
    */
   static JsonNode fetch(URI uri, ObjectMapper mapper, String field) throws IOException {
+    return fetch("GET", uri, mapper, field);
+  }
+
+  static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String field)
+      throws IOException {
     HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    connection.setRequestMethod(method);
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);
     String password = System.getenv(PASSWORD);
@@ -75,8 +88,10 @@ final class DashboardApi {
       boolean isJson = body != null && "application/json".equals(connection.getContentType());
       JsonNode answer = isJson ? mapper.readTree(body) : mapper.createObjectNode();
       if (!answer.has(field)) {
-        throw new IOException(
-            answer.path("error").asText("an unknown answer with HTTP status " + code));
+        String error = answer.path("error").asText("an unknown answer with HTTP status " + code);
+        throw code == HttpURLConnection.HTTP_UNAVAILABLE
+            ? new UnavailableException(error)
+            : new IOException(error);
       }
       return answer;
     }

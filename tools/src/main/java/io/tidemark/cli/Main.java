@@ -17,6 +17,8 @@ import picocli.CommandLine.Command;
       NodeCommand.class,
       StatusCommand.class,
       HistoryCommand.class,
+      BackupCommand.class,
+      RestoreCommand.class,
       DemoCommand.class,
       LogCommand.class,
       QuorumCommand.class,

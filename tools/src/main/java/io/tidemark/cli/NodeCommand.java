@@ -91,6 +91,13 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--http-changes", description = "Allows changes through the management port.")
   private boolean httpChanges;
 
+  @Option(
+      names = "--backup",
+      paramLabel = "URL",
+      description =
+          "Backs up continuously to a directory that all nodes share, or to s3://BUCKET/PREFIX.")
+  private String backup;
+
   @Option(names = "--config", description = "Further settings, in HOCON.")
   private Path config;
 
@@ -204,6 +211,9 @@ final class NodeCommand implements Callable<Integer> {
     }
     if (http != 0) {
       own.putAll(ManagementPort.settings(host, checkPort("--http", http), httpChanges));
+    }
+    if (backup != null) {
+      own.put("tidemark.backup.url", BackupTasks.absolute(backup));
     }
     seeds.forEach(this::checkSeed);
     Config defaults =

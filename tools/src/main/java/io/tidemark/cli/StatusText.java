@@ -2,6 +2,7 @@ package io.tidemark.cli;
 
 import io.tidemark.management.status.MachineSummary;
 import io.tidemark.management.status.NodeReport;
+import io.tidemark.management.status.NumberText;
 import io.tidemark.management.status.Problem;
 import io.tidemark.management.status.Severity;
 import io.tidemark.management.status.Status;
@@ -64,6 +65,8 @@ final class StatusText {
     if (!status.machines().isEmpty()) {
       lines.add("");
     }
+    lines.add(backupLine(status.backup()));
+    lines.add("");
     lines.add("Last events, as node %d saw them:".formatted(status.reportedBy()));
     status.events().stream()
         .limit(EVENTS)
@@ -79,6 +82,17 @@ final class StatusText {
     return lines.stream()
         .map(it -> it.replaceAll("\\p{Cc}", "?"))
         .collect(Collectors.joining(System.lineSeparator()));
+  }
+
+  private static String backupLine(Status.LastBackup it) {
+    if (it == null) {
+      return "Backups are off; 'node --backup URL' switches them on";
+    }
+    String age = NumberText.duration(it.ageMs());
+    return it.lastCompleteMs() == 0
+        ? "No backup has completed yet; backups have been on for " + age
+        : "Last complete backup: %s, %s ago"
+            .formatted(TIME.format(Instant.ofEpochMilli(it.lastCompleteMs())), age);
   }
 
   private static String modeOf(Status.Node node) {

@@ -19,6 +19,7 @@ import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.protocol.Access;
+import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.security.Caller;
 import java.io.UncheckedIOException;
@@ -105,7 +106,9 @@ public final class DashboardRoutes {
         .exceptionally(DashboardRoutes::failure)
         .thenApply(
             response -> {
-              if (!method.equals("GET") && response.status().isSuccess()) {
+              if (!method.equals("GET")
+                  && !BackupRoutes.isPolled(method, name)
+                  && response.status().isSuccess()) {
                 AUDIT.info(
                     "{} at the dashboard: {} {}: done",
                     caller.user(),
@@ -125,6 +128,7 @@ public final class DashboardRoutes {
       case "partitions" -> now().thenApply(it -> Tables.partitions(apiRequest, it));
       case "groups" -> now().thenApply(it -> Tables.groups(apiRequest, it));
       case "group" -> now().thenApply(it -> Tables.group(apiRequest, it));
+      case "backups" -> BackupRoutes.run(apiRequest, BackupTask.Kind.LIST);
       case "records" -> {
         requireLogin();
         yield RecordSearch.run(apiRequest, system);
@@ -159,6 +163,11 @@ public final class DashboardRoutes {
           Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));
       case "DELETE pause" ->
           Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(false));
+      case "PUT backup" -> BackupRoutes.run(apiRequest, BackupTask.Kind.TAKE);
+      case "PUT backups" -> BackupRoutes.runFrom(apiRequest, BackupTask.Kind.LIST);
+      case "PUT verify" -> BackupRoutes.runFrom(apiRequest, BackupTask.Kind.VERIFY);
+      case "PUT restore" -> BackupRoutes.restore(apiRequest);
+      case "DELETE restore" -> Repairs.send(apiRequest, new ControllerRequest.FinishRestore());
       case "DELETE records" -> Repairs.deleteRecords(apiRequest);
       default -> throw unknown(call);
     };

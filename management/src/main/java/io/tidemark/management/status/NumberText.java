@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Numbers as parts of sentences. */
-final class NumberText {
+public final class NumberText {
   private NumberText() {}
 
   /** "1 node", "3,000 partitions". */
@@ -28,7 +28,7 @@ final class NumberText {
     return Character.toUpperCase(text.charAt(0)) + text.substring(1);
   }
 
-  static String duration(long ms) {
+  public static String duration(long ms) {
     long seconds = Math.round(ms / 1e3);
     if (seconds < 120) {
       return seconds + " s";

@@ -1,5 +1,6 @@
 package io.tidemark.management.status;
 
+import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.NodeState;
@@ -13,6 +14,7 @@ import java.util.List;
  * @param reportedBy the node whose view this is
  * @param records the sum of all high watermarks in the application's topics
  * @param events newest first
+ * @param backup null while backups are off
  */
 public record Status(
     boolean healthy,
@@ -23,8 +25,15 @@ public record Status(
     long records,
     List<Node> nodes,
     List<Event> events,
+    LastBackup backup,
     List<EntityMove> failovers,
     List<MachineSummary> machines) {
+  /**
+   * @param ageMs before the first backup, the time since backups were switched on
+   * @param lastCompleteMs its instant in ms since the epoch; 0 for none
+   */
+  public record LastBackup(long ageMs, long lastCompleteMs) {}
+
   /**
    * @param inSync how many of its replicas are in sync, leaders included
    * @param disk null when the node does not answer
@@ -63,8 +72,14 @@ public record Status(
         records,
         view.image().brokers().values().stream().map(it -> nodeOf(view, it)).toList(),
         history.events(view, failovers),
+        lastBackupOf(view),
         failovers,
         MachineSummary.of(view));
+  }
+
+  private static LastBackup lastBackupOf(ClusterView view) {
+    BackupStatus it = view.image().backups().status();
+    return it.enabled() ? new LastBackup(it.ageMs(view.wallClockMs()), it.lastCompleteMs()) : null;
   }
 
   private static Node nodeOf(ClusterView view, Broker broker) {

@@ -1,0 +1,114 @@
+package io.tidemark.cli;
+
+import io.tidemark.common.Backup;
+import java.io.IOException;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Restores a cluster, or one topic, from a backup. */
+@Command(
+    name = "restore",
+    mixinStandardHelpOptions = true,
+    versionProvider = Version.class,
+    description = {
+      "Fills an empty cluster of any size from a backup, or restores one topic under a new name."
+          + " It never overwrites data. The node needs --http-changes.",
+      "The nodes continue if this command is interrupted. Repeat it to wait for them again.",
+      "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+final class RestoreCommand implements Callable<Integer> {
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+  @CommandLine.Mixin private DashboardApi api;
+
+  @Option(
+      names = "--from",
+      paramLabel = "URL",
+      description = "A directory that all nodes can read, or s3://BUCKET/PREFIX.")
+  private String from = "";
+
+  @Option(
+      names = "--time",
+      paramLabel = "TIME",
+      description =
+          "Takes the last backup at or before it, such as 2030-01-31T09:30:00Z (default: the latest).")
+  private String time = "";
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "ID",
+      description = "Chooses a cluster, if 'backup list' shows several.")
+  private UUID cluster;
+
+  @Option(
+      names = "--topic",
+      paramLabel = "NAME",
+      description = "Restores only this topic, by default from the cluster's own store.")
+  private String topic = "";
+
+  @Option(names = "--as", paramLabel = "NAME", description = "The new name of that topic.")
+  private String as = "";
+
+  @Option(
+      names = "--finish",
+      description = "After a restore: lets retention, compaction and the expiry of groups run.")
+  private boolean finish;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Map<String, String> parameters =
+        Map.of(
+            "from",
+            BackupTasks.absolute(from),
+            "time",
+            time.isEmpty() ? "" : Long.toString(timeMs()),
+            "cluster",
+            cluster == null ? "" : cluster.toString(),
+            "topic",
+            topic,
+            "as",
+            as);
+    if (finish) {
+      require(
+          parameters.values().stream().allMatch(String::isEmpty),
+          "--finish comes after a restore, and takes only --at");
+      new BackupTasks(api).ask("DELETE", "restore");
+      System.out.println("Retention, compaction and the expiry of groups run again");
+      return 0;
+    }
+    require(topic.isEmpty() == as.isEmpty(), "--topic and --as need each other");
+    require(!from.isEmpty() || !topic.isEmpty(), "--from is missing");
+    Backup used = new BackupTasks(api).run("PUT", "restore", parameters).backups().get(0);
+    System.out.printf(
+        "Restored %s as it was at %s%n"
+            + "Retention and compaction wait, so that you can check old records. Then run:%n"
+            + "  tidemark restore --at %s --finish%n",
+        topic.isEmpty() ? "the cluster" : "topic '%s' under the name '%s',".formatted(topic, as),
+        used.time(),
+        api.at());
+    return 0;
+  }
+
+  /** A time without a zone could silently restore the wrong hour. */
+  private long timeMs() {
+    try {
+      return Math.max(0, OffsetDateTime.parse(time).toInstant().toEpochMilli());
+    } catch (DateTimeParseException | ArithmeticException e) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(),
+          "--time %s; allowed: a time with its zone, such as 2030-01-31T09:30:00Z or 2030-01-31T10:30+01:00"
+              .formatted(time));
+    }
+  }
+
+  private void require(boolean holds, String message) {
+    if (!holds) {
+      throw new CommandLine.ParameterException(spec.commandLine(), message);
+    }
+  }
+}
