@@ -26,6 +26,12 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- Only for backups to S3. A directory needs nothing. -->
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-s3</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>

@@ -109,6 +109,11 @@ public final class NodeProcesses implements AutoCloseable {
     arguments.add("--config=" + Files.writeString(dir.resolve("nodes.conf"), settings));
   }
 
+  /** Gives all nodes a further option of the command line. Call it before they start. */
+  public synchronized void withArgument(String argument) {
+    arguments.add(argument);
+  }
+
   /** Gives each node a management port. Call it before they start. */
   public synchronized void withHttp() {
     http = true;

@@ -53,7 +53,7 @@ public final class CartExample {
     }
   }
 
-  private static List<String> orders(TidemarkTestKit nodes) throws InterruptedException {
+  static List<String> orders(TidemarkTestKit nodes) throws InterruptedException {
     long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
     while (true) {
       List<String> orders =
@@ -65,7 +65,7 @@ public final class CartExample {
     }
   }
 
-  private static int openCarts(TidemarkTestKit nodes) {
+  static int openCarts(TidemarkTestKit nodes) {
     Table<String, String> open =
         Table.of(
             ConsumerSettings.create(nodes.client(), Deserializer.string(), Deserializer.string()),
@@ -74,7 +74,7 @@ public final class CartExample {
   }
 
   /** Calls the first carts at once, and waits for all. */
-  private static <T> List<T> each(int carts, Function<String, CompletionStage<T>> call) {
+  static <T> List<T> each(int carts, Function<String, CompletionStage<T>> call) {
     return IntStream.range(0, carts)
         .mapToObj(it -> call.apply("cart-" + it).toCompletableFuture())
         .toList()
