@@ -35,6 +35,7 @@ import picocli.CommandLine.Command;
       EntitiesCommand.class,
       CatchUpCommand.class,
       CompactionCommand.class,
+      BackupCommand.class,
       CostCommand.class,
       IdleCommand.class,
       BudgetCommand.class,

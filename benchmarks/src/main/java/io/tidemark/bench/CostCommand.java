@@ -4,6 +4,7 @@ import static io.tidemark.cli.local.BlockingCalls.await;
 
 import io.tidemark.bench.BenchCluster.Benchmark;
 import io.tidemark.client.Producer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,9 @@ import picocli.CommandLine.Parameters;
     name = "cost",
     description = {
       "Compares the throughput with a feature and without it, in turns of a second.",
-      "With metrics, one node is scraped in each turn. Transactions are committed every 100 ms."
+      "With metrics, one node is scraped in each turn. Transactions are committed every 100 ms.",
+      "With backup, turns take three seconds. A backup follows each, so that no upload falls into"
+          + " the other side's turn. If that backup takes long, the uploads have not kept up."
     })
 final class CostCommand implements Callable<Integer> {
   private static final String TOPIC = "throughput";
@@ -37,7 +40,9 @@ final class CostCommand implements Callable<Integer> {
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
 
-  @Parameters(paramLabel = "FEATURE", description = "metrics, tls or transactions.")
+  @Mixin private BenchStore store;
+
+  @Parameters(paramLabel = "FEATURE", description = "backup, metrics, tls or transactions.")
   private String feature;
 
   @Option(
@@ -57,13 +62,17 @@ final class CostCommand implements Callable<Integer> {
     cluster.check();
     load.check(cluster);
     cluster.require(
-        List.of("metrics", "tls", "transactions").contains(feature),
-        feature + "; allowed: metrics, tls, transactions");
+        List.of("backup", "metrics", "tls", "transactions").contains(feature),
+        feature + "; allowed: backup, metrics, tls, transactions");
     cluster.require("--pairs", pairs, 1, 1_000);
     cluster.require("--warmup", warmup, 0, 1_000);
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("feature", feature);
     parameters.put("pairs", pairs);
+    if (feature.equals("backup")) {
+      store.prepare(cluster);
+      parameters.put("store", store.kind());
+    }
     load.addTo(parameters);
     cluster.addTo(parameters);
     return Runs.execute(cluster, parameters, SETTINGS, this::measure);
@@ -78,10 +87,24 @@ final class CostCommand implements Callable<Integer> {
           return compare(new Side(other, feature), without);
         };
     return switch (feature) {
+      case "backup" ->
+          BenchCluster.run(cluster, (nodes, id) -> withBackup(), plain.progress(), second);
       case "metrics" -> BenchCluster.runWithHttp(cluster, SETTINGS, plain.progress(), second);
       case "tls" -> BenchCluster.runWithTls(cluster, SETTINGS, plain.progress(), second);
       default -> compare(new Side(plain, feature), without);
     };
+  }
+
+  /** Backups expire soon, or the store would need room for all that is written. */
+  private List<String> withBackup() {
+    List<String> all = new ArrayList<>(SETTINGS);
+    all.addAll(List.of(store.nodeOption(), "-Dtidemark.backup.retention=10s"));
+    return all;
+  }
+
+  /** Uploads need the longer turns to reach their steady state. */
+  private int turnFactor() {
+    return feature.equals("backup") ? 3 : 1;
   }
 
   private Figures compare(Side with, Side without) throws Exception {
@@ -112,6 +135,10 @@ final class CostCommand implements Callable<Integer> {
             .add("ratio", "ratio, median of the pairs", Window.median(ratios), 3)
             .add("lowerQuartile", "ratio, lower quartile", ratios[pairs / 4], 3)
             .add("upperQuartile", "ratio, upper quartile", ratios[pairs * 3 / 4], 3);
+    if (with.backedUp) {
+      figures.add(
+          "backupSeconds", "backup after a turn, median, s", Window.median(with.backupSeconds), 2);
+    }
     Window.addLatencies(figures, "with", " with it", with.latencies);
     Window.addLatencies(figures, "without", " without", without.latencies);
     return figures;
@@ -121,12 +148,15 @@ final class CostCommand implements Callable<Integer> {
     private final BenchCluster bench;
     private final boolean scraped;
     private final boolean commits;
+    private final boolean backedUp;
+    private final double[] backupSeconds = new double[pairs];
     private final double[] rates = new double[pairs];
     private final Histogram latencies = new Histogram(3);
 
     Side(BenchCluster bench, String used) {
       this.bench = bench;
       this.scraped = used.equals("metrics");
+      this.backedUp = used.equals("backup");
       this.commits = used.equals("transactions");
     }
 
@@ -156,19 +186,24 @@ final class CostCommand implements Callable<Integer> {
               inFlight,
               SendSchedule.closedLoop(inFlight),
               Writer.Key.NONE);
-      bench.pauseUntil(System.nanoTime() + RAMP_NANOS);
+      bench.pauseUntil(System.nanoTime() + RAMP_NANOS * turnFactor());
       tally.takeLatencies();
       long first = tally.acknowledged();
       long start = System.nanoTime();
       if (scraped) {
         bench.metricsOf(1 + Math.floorMod(pair, BenchCluster.NODES));
       }
-      bench.pauseUntil(start + TURN_NANOS);
+      bench.pauseUntil(start + TURN_NANOS * turnFactor());
       rates[Math.max(0, pair)] = (tally.acknowledged() - first) * 1e9 / (System.nanoTime() - start);
       if (pair >= 0) {
         latencies.add(tally.takeLatencies());
       }
       await(writer.stop());
+      if (backedUp) {
+        long stopped = System.nanoTime();
+        BackupCommand.finish(bench, bench.client().admin().backups().take(progress -> {}));
+        backupSeconds[Math.max(0, pair)] = (System.nanoTime() - stopped) / 1e9;
+      }
       if (tally.failed() > 0) {
         throw new IllegalStateException("a record failed: " + tally.firstFailure());
       }

@@ -10,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,7 +25,6 @@ import picocli.CommandLine.Option;
 final class ReadCommand implements Callable<Integer> {
   private static final String TOPIC = "read";
   private static final int MAX_BACKLOG = 100_000;
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
@@ -91,7 +89,7 @@ final class ReadCommand implements Callable<Integer> {
 
   private Figures measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
-    Tally written = write(bench);
+    Tally written = Writer.backlog(bench, load, TOPIC, backlog);
     if (restart) {
       restartNodes(bench);
     }
@@ -152,23 +150,5 @@ final class ReadCommand implements Callable<Integer> {
     window.addThroughput(figures, load.size());
     window.used().addTo(figures, window.records());
     return figures.faultIf(read.failed() > 0, "the consumer failed: " + read.firstFailure());
-  }
-
-  private Tally write(BenchCluster bench) throws Exception {
-    Tally written = new Tally(load.partitions());
-    InFlightLimit inFlight = load.inFlightLimit(1);
-    Writer writer =
-        new Writer(
-            load.target(bench.client(), TOPIC),
-            written,
-            inFlight,
-            SendSchedule.closedLoop(inFlight),
-            Writer.Key.NONE);
-    while (written.acknowledged() < records() && written.failed() == 0) {
-      bench.progress().show("backlog", (int) (100 * written.acknowledged() / records()), 100);
-      bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
-    }
-    await(writer.stop());
-    return written;
   }
 }

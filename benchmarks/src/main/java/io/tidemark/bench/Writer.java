@@ -1,5 +1,6 @@
 package io.tidemark.bench;
 
+import io.tidemark.cli.local.BlockingCalls;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordMetadata;
@@ -8,6 +9,7 @@ import io.tidemark.client.Transaction;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Writes numbered records to the partitions in turn, until it is stopped. */
 final class Writer {
@@ -68,6 +70,27 @@ final class Writer {
     this.thread = new Thread(this::run, "bench-writer");
     thread.setDaemon(true);
     thread.start();
+  }
+
+  /** Writes at least so many MiB of values, as fast as the cluster takes them. */
+  static Tally backlog(BenchCluster bench, LoadOptions load, String topic, int mib)
+      throws Exception {
+    long records = Math.max(1, ((long) mib << 20) / load.size());
+    Tally written = new Tally(load.partitions());
+    InFlightLimit inFlight = load.inFlightLimit(1);
+    Writer writer =
+        new Writer(
+            load.target(bench.client(), topic),
+            written,
+            inFlight,
+            SendSchedule.closedLoop(inFlight),
+            Key.NONE);
+    while (written.acknowledged() < records && written.failed() == 0) {
+      bench.progress().show("backlog", 100 * written.acknowledged() / records, 100);
+      bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(10));
+    }
+    BlockingCalls.await(writer.stop());
+    return written;
   }
 
   private void run() {
