@@ -13,6 +13,7 @@ tests:
       - {series: 'tidemark_machines_unavailable{instance="a"}', values: '0x720'}
       - {series: 'tidemark_machines_divergences_total{instance="a"}', values: '1x720'}
       - {series: 'tidemark_brokers_fenced{instance="a"}', values: '0x720'}
+      - {series: 'tidemark_backup_age_seconds{instance="a"}', values: '370x720'}
       - {series: 'tidemark_voter_waiting{instance="a"}', values: '0x720'}
       - {series: 'tidemark_leader_elections_unclean_total{instance="a"}', values: '0x720'}
       - {series: 'tidemark_isr_shrinks_total{instance="a"}', values: '0x720'}
@@ -145,3 +146,17 @@ tests:
       - {series: 'tidemark_machines_divergences_total{instance="b"}', values: '0x5 1x10'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkMachinesAreFaulty", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 2}]}
+  - name: TidemarkBackupOverdue
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_backup_age_seconds{instance="a"}', values: '0+60x30'}
+      - {series: 'tidemark_backup_age_seconds{instance="b"}', values: '0+60x30'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkBackupOverdue", alertstate="firing"})', eval_time: 19m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="TidemarkBackupOverdue", alertstate="firing", severity="warning"})', eval_time: 22m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: no alert while backups are off
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_backup_age_seconds{instance="a"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkBackupOverdue"})', eval_time: 7m, exp_samples: []}

@@ -112,3 +112,11 @@ groups:
         annotations:
           summary: 'Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue'
           description: Replaced and deleted values stay on the disk. The dashboard names the partition and the reason.
+      - alert: TidemarkBackupOverdue
+        # Raise the limit if you have raised tidemark.backup.interval or upload-interval.
+        expr: max(tidemark_backup_age_seconds) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No backup has completed for {{ $value | humanizeDuration }}'
+          description: A loss of the cluster would lose all records since then. Run 'tidemark backup'; it names the store's error, or the partition that it waits for.
