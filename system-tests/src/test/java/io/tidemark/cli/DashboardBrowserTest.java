@@ -13,12 +13,14 @@ import io.tidemark.machine.Machines;
 import io.tidemark.processes.Polling;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkProcesses;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The page of an application in a browser. Leaves its screenshots in {@code target}. */
 @Tag("long")
@@ -27,11 +29,14 @@ class DashboardBrowserTest {
   private static final String PASSWORD = "0123456789abcdef";
   private static final String IN_SYNC = "partitions are in sync on 3 nodes";
 
+  @TempDir private static Path backups;
+
   @RegisterExtension
   final TidemarkProcesses nodes =
       TidemarkProcesses.threeNodes(ShopNode.class)
           .withPort(PORT)
           .withSettings("tidemark.management.password = \"" + PASSWORD + "\"")
+          .withSettings("tidemark.backup { interval = 1 h, url = \"" + backups + "\" }")
           .withJvmOptions("-Xmx256m", "-XX:+UseSerialGC");
 
   @Test
@@ -48,6 +53,7 @@ class DashboardBrowserTest {
       browseTopics(page);
       browseRecordsAndEntities(page);
       resetGroup(page);
+      backUp(page);
       watchKill(page, victim);
       assertEquals(List.of(), page.errors());
       assertEquals(Set.of(server), page.servers());
@@ -132,6 +138,13 @@ class DashboardBrowserTest {
     page.await("#outcome", "Group billing is reset");
     assertEquals(0, committed());
     page.screenshot("dashboard-group");
+  }
+
+  private static void backUp(Chromium page) throws Exception {
+    page.type("[data-change=backup]", Chromium.ENTER);
+    page.await("#outcome", "The backup is complete");
+    page.await("#backup", "Last backup");
+    page.screenshot("dashboard-backup");
   }
 
   private long committed() throws Exception {
