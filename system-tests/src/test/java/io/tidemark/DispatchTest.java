@@ -58,7 +58,7 @@ class DispatchTest {
               "ControllerReplica ReplicaEffect",
               "refused: a quorum does not want them",
               "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
-                  + " ReadBackup ProposeIsr Verify WalkAndAnswer"),
+                  + " ReadBackup ProposeIsr Verify WalkAndAnswer ReadTrailer UseArchive"),
           new Exemption(
               "DirectoryGate Verdict",
               "ControllerReplica does the first; the second needs nothing",
@@ -69,10 +69,10 @@ class DispatchTest {
               "Answer AskController Left Refused Remove Report Stop TakeView"),
           new Exemption(
               "FollowerRole LogEvent",
-              "no others take records away",
+              "no others take records away from a quorum's log",
               "BatchesAppended BatchesCleaned CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
-                  + " SnapshotTaken VoteRecorded VotersRecorded"),
+                  + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"),
           new Exemption(
               "GroupCoordinator GroupRequest",
               "Groups gets the others",
@@ -94,7 +94,7 @@ class DispatchTest {
               "no others change what the cache holds",
               "BatchesCleaned CleaningStarted CleaningStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
-                  + " VoteRecorded VotersRecorded"),
+                  + " VoteRecorded VotersRecorded LocalStartAdvanced"),
           new Exemption(
               "LogRepairs MendProgress",
               "MendAttempts handles the steps, and the last branch the end",

@@ -108,7 +108,7 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   private static List<Integer> consecutivePorts() {
     while (true) {
       int base = FreePorts.find(1).get(0);
-      List<Integer> found = IDS.stream().map(id -> base + id).toList();
+      List<Integer> found = IDS.stream().map(id -> base + id - 1).toList();
       if (found.stream().allMatch(ThreeBrokers::isFree)) {
         return found;
       }

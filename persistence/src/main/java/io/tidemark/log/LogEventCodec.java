@@ -74,7 +74,7 @@ public final class LogEventCodec {
       return HEAD + installed.snapshot().sizeInBytes();
     }
     if (event instanceof RemotePartInstalled installed) {
-      return HEAD + 16 + LogStateCodec.sizeOf(installed.epochs(), installed.producers());
+      return HEAD + 16 + EpochsAndProducersCodec.sizeOf(installed.epochs(), installed.producers());
     }
     return HEAD + 40;
   }
@@ -129,7 +129,7 @@ public final class LogEventCodec {
 
   private static void putInstalled(ByteBuffer out, RemotePartInstalled event) {
     out.putLong(event.startOffset()).putLong(event.endOffset());
-    LogStateCodec.put(out, event.epochs(), event.producers());
+    EpochsAndProducersCodec.put(out, event.epochs(), event.producers());
     TransactionsCodec.put(out, event.producers().transactions());
   }
 
@@ -205,8 +205,8 @@ public final class LogEventCodec {
           new RemotePartInstalled(
               in.getLong(),
               in.getLong(),
-              LogStateCodec.epochs(in),
-              LogStateCodec.producers(in).with(TransactionsCodec.get(in)));
+              EpochsAndProducersCodec.epochs(in),
+              EpochsAndProducersCodec.producers(in).with(TransactionsCodec.get(in)));
       case VOTED -> new VoteRecorded(getVote(in));
       case VOTERS -> new VotersRecorded(VoterCodec.getVoters(in));
       case SNAPSHOT_TAKEN -> {

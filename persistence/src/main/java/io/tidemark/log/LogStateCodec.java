@@ -1,16 +1,13 @@
 package io.tidemark.log;
 
 import io.tidemark.log.LogEvent.QuorumVote;
-import io.tidemark.log.ProducerStates.Batch;
 import io.tidemark.log.Truncations.Cut;
 import io.tidemark.record.Fields;
 import io.tidemark.record.NewerVersionException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Encodes a {@link LogState} for a snapshot: a version byte, then its {@link Fields}, big-endian.
@@ -32,19 +29,11 @@ final class LogStateCodec {
         : state.cleaning().equals(Cleaning.NONE) ? NEVER_CLEANED : CLEANED;
   }
 
-  static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
-    int bytes = 4 + epochs.entries().size() * 12 + 4;
-    for (List<Batch> batches : producers.asMap().values()) {
-      bytes += 16 + batches.size() * 26;
-    }
-    return bytes + TransactionsCodec.sizeOf(producers.transactions());
-  }
-
   static int sizeOf(LogState state) {
     return 1
         + 4
         + 5 * 8
-        + sizeOf(state.epochs(), state.producers())
+        + EpochsAndProducersCodec.sizeOf(state.epochs(), state.producers())
         + 33
         + sizeOf(state.quorum())
         + sizeOf(state.layout())
@@ -76,22 +65,10 @@ final class LogStateCodec {
     Fields.write(out.put(versionOf(state)), state, LogStateCodec::put);
   }
 
-  /** Without the transactions. */
-  static void put(ByteBuffer out, LeaderEpochs epochs, ProducerStates producers) {
-    out.putInt(epochs.entries().size());
-    epochs.entries().forEach(e -> out.putInt(e.epoch()).putLong(e.startOffset()));
-    out.putInt(producers.asMap().size());
-    producers
-        .asMap()
-        .forEach(
-            (producerId, batches) ->
-                Fields.write(out.putLong(producerId), batches, LogStateCodec::putBatches));
-  }
-
   private static void put(ByteBuffer out, LogState state) {
     out.putLong(state.sequenceNr()).putLong(state.startOffset()).putLong(state.endOffset());
     out.putLong(state.highWatermark()).putLong(state.bytes());
-    put(out, state.epochs(), state.producers());
+    EpochsAndProducersCodec.put(out, state.epochs(), state.producers());
     LogEventCodec.putVote(out, state.vote());
     List<VoterSets.Entry> sets = state.quorum().voterSets().entries();
     out.putInt(sets.size());
@@ -157,15 +134,6 @@ final class LogStateCodec {
     return new MaxTimestamp(in.getLong(), in.getLong());
   }
 
-  private static void putBatches(ByteBuffer out, List<Batch> batches) {
-    out.putInt(batches.size());
-    for (Batch batch : batches) {
-      out.putShort(batch.producerEpoch());
-      out.putInt(batch.firstSequence()).putInt(batch.lastSequence());
-      out.putLong(batch.baseOffset()).putLong(batch.lastOffset());
-    }
-  }
-
   /**
    * @throws NewerVersionException when only a later release can read it
    * @throws IllegalArgumentException when the bytes are not a log state
@@ -183,8 +151,8 @@ final class LogStateCodec {
                       f.getLong(),
                       f.getLong(),
                       f.getLong(),
-                      epochs(f),
-                      producers(f),
+                      EpochsAndProducersCodec.epochs(f),
+                      EpochsAndProducersCodec.producers(f),
                       quorum(f),
                       layout(f),
                       Cleaning.NONE)
@@ -194,30 +162,6 @@ final class LogStateCodec {
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("log snapshot ends too early", e);
     }
-  }
-
-  static LeaderEpochs epochs(ByteBuffer in) {
-    List<LeaderEpochs.Entry> entries = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
-    }
-    return LeaderEpochs.of(entries);
-  }
-
-  static ProducerStates producers(ByteBuffer in) {
-    Map<Long, List<Batch>> producers = new HashMap<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      producers.put(in.getLong(), Fields.read(in, LogStateCodec::batches));
-    }
-    return ProducerStates.of(producers);
-  }
-
-  private static List<Batch> batches(ByteBuffer in) {
-    List<Batch> batches = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      batches.add(new Batch(in.getShort(), in.getInt(), in.getInt(), in.getLong(), in.getLong()));
-    }
-    return List.copyOf(batches);
   }
 
   private static QuorumLogState quorum(ByteBuffer in) {

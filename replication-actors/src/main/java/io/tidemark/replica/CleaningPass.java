@@ -158,7 +158,14 @@ final class CleaningPass {
       began = at;
       cleaner =
           new Cleaner(
-              new PassPlan(log, stable, reliedOn, schedule.retained(at, limit), salt), sizes);
+              new PassPlan(
+                  log,
+                  stable,
+                  reliedOn,
+                  schedule.retained(at, limit),
+                  salt,
+                  reliedOn < highWatermark),
+              sizes);
       work(step);
     } else if (cleaner != null && highWatermark < cleaner.plan().highWatermark()) {
       // This replica could become a leader whose high watermark is below its cleaned one.

@@ -76,6 +76,7 @@ final class PartitionFollowerCore implements Role.Active {
     Throttle limits = newer.state().adding().contains(self) ? throttle.ofMoves() : throttle;
     follower.setInSync(newer.state().isr().contains(self), limits, step.now());
     follower.keepCommittedSince(newer.state().uncleanEpoch());
+    follower.setCleans(newer.topic().compaction() != null);
   }
 
   @Override

@@ -112,6 +112,7 @@ public final class FollowerCore {
 
   private FetchResponse.Archived archived = FetchResponse.Archived.UNKNOWN;
   private String trailerFailure;
+  private boolean cleans;
 
   /**
    * @param firstRequestId higher than all earlier request IDs of this replica
@@ -371,7 +372,16 @@ public final class FollowerCore {
    * follower whose records are all committed. The leader wakes it if it does not acknowledge those.
    */
   private boolean mayPark() {
-    return retries != null && catchUp == null && highWatermark == writer.log().endOffset();
+    boolean awaitsUpload = cleans && archived.offset() < highWatermark;
+    return retries != null
+        && catchUp == null
+        && highWatermark == writer.log().endOffset()
+        && !awaitsUpload;
+  }
+
+  /** A follower that cleans its log does not park before the upload, whose news could be lost. */
+  public void setCleans(boolean isCompacted) {
+    cleans = isCompacted;
   }
 
   /**

@@ -5,6 +5,7 @@ import static io.tidemark.replica.ScenarioBatches.numbered;
 import static io.tidemark.replica.ScenarioBatches.records;
 import static io.tidemark.replica.ScenarioBatches.stored;
 
+import io.tidemark.archive.ArchiveSettings;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
@@ -28,6 +29,10 @@ public final class ScenarioReplica {
   public String rack = "";
   public Throttle throttle = Throttle.at(0, 2);
   public boolean isolated;
+
+  /** Null without an object store. */
+  public ArchiveSettings archive;
+
   public ReplicaInput.Disk space = new ReplicaInput.Disk(Long.MAX_VALUE, false);
 
   /** Why each step of a cleaning pass fails; null if none does. */
@@ -42,7 +47,7 @@ public final class ScenarioReplica {
   }
 
   public void newCore(PartitionId partition, ReplicaSettings settings) {
-    core = new ReplicaCore(id, partition, settings, throttle);
+    core = new ReplicaCore(id, partition, settings, throttle, archive);
     up = true;
     cleaning = null;
   }

@@ -36,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -92,6 +93,9 @@ public final class ReplicaScenario {
 
   /** Whether cleaners wait for {@link #stepCleaner}. */
   public boolean cleanersHold;
+
+  /** Gets each effect first, and returns whether it has carried it out. */
+  public BiPredicate<ScenarioReplica, ReplicaEffect> shell = (replica, effect) -> false;
 
   private long nextToken = 1;
   private long now = 1_000 * MS;
@@ -280,6 +284,9 @@ public final class ReplicaScenario {
   }
 
   private void perform(ScenarioReplica replica, ReplicaEffect effect) {
+    if (shell.test(replica, effect)) {
+      return;
+    }
     if (effect instanceof ReplicaEffect.Persist persist) {
       replica.disk.begin(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {

@@ -75,7 +75,7 @@ final class ArchiveShell {
         new PartitionFolder(delaying, sim.archive.folderOf(replica.partition).path());
     try {
       sim.archive.mayFail();
-      ArchiveProgress progress = sim.rules.archive(task, sourceOf(task), folder, sim.now / MS);
+      ArchiveProgress progress = sim.rules.archive(task, sourceOf(task), folder, wallClockMs());
       long arrives = writes.isEmpty() ? 0 : delay();
       writes.forEach(it -> sim.scheduler.add(sim.now + arrives, Kind.DISK, 0, "an object", it));
       if (!sim.faults.isHealed() && sim.random.happens(0.1)) {
@@ -89,6 +89,11 @@ final class ArchiveShell {
       sim.coverage.count(e instanceof ObjectStoreException ? "upload-failed" : "upload-overtaken");
       end(1, new ReplicaInput.ArchiveUsed(task, null, e.getMessage()));
     }
+  }
+
+  /** Days pass within seconds, so that daily bases happen. */
+  private long wallClockMs() {
+    return sim.now / MS * 50_000;
   }
 
   private BatchSource sourceOf(ArchiveTask task) {

@@ -269,7 +269,7 @@ final class ArchiveWatch {
     return noted;
   }
 
-  /** Keeps up to three complete backups, and those that are still incomplete after the first. */
+  /** Keeps two complete backups, and those that are still incomplete after the first. */
   private void expire(PartitionId id) {
     List<Noted> kept = of(id).kept;
     PartitionFolder folder = folderOf(id);
@@ -277,7 +277,7 @@ final class ArchiveWatch {
     kept.stream()
         .filter(it -> !it.isComplete)
         .forEach(it -> it.isComplete = restores(id, before, it));
-    while (kept.stream().skip(1).filter(it -> it.isComplete).count() >= 3) {
+    while (kept.stream().skip(1).filter(it -> it.isComplete).count() >= 2) {
       kept.remove(0);
     }
     LogRange oldest = kept.get(0).range;

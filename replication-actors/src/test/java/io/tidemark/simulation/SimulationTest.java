@@ -69,6 +69,8 @@ class SimulationTest {
             Profile.JOURNAL,
             Profile.BACKUP,
             Profile.COMPACTION,
+            Profile.ARCHIVE,
+            Profile.ARCHIVED_TRANSACTIONS,
             Profile.COMPACTED_TRANSACTIONS)
         .map(
             profile ->
@@ -76,7 +78,7 @@ class SimulationTest {
                     Options.title(profile),
                     () -> {
                       for (long seed = 1;
-                          seed <= (profile.hasMachines() || profile == Profile.BACKUP ? 5 : 15);
+                          seed <= (profile.hasMachines() || profile.archives() ? 5 : 15);
                           seed++) {
                         isWell(run(seed, profile, Mutant.NONE, new Coverage()));
                       }
@@ -207,6 +209,9 @@ class SimulationTest {
   private static final Map<Mutant, Long> TRY_FIRST =
       Map.ofEntries(
           Map.entry(Mutant.GENERATION_IGNORED, 15L),
+          Map.entry(Mutant.OBJECT_EPOCH_IGNORED, 30L),
+          Map.entry(Mutant.OBJECT_DELETED_BEFORE_START, 2L),
+          Map.entry(Mutant.FOLLOWER_CLEANS_AHEAD, 6L),
           Map.entry(Mutant.NAIVE_EPOCH_LOOKUP, 15L),
           Map.entry(Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 3204L),
           Map.entry(Mutant.REFUSED_PROPOSAL_FORGOTTEN, 244L),

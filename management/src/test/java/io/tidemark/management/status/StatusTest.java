@@ -180,6 +180,18 @@ class StatusTest {
     assertOnly(Kind.COMPACTION_OVERDUE, "on node 3 is 5 min overdue: a transaction is open");
   }
 
+  @Test
+  void a_replica_that_cannot_use_the_object_store_is_a_problem() {
+    var missing = new ArchiveStatus(50, "the object /backup/a is missing");
+    reports(
+        3,
+        SOUND,
+        new ReplicaStatus(
+            ORDERS, 0, 100, 100, 0, null, false, CompactionStatus.NONE, false, missing));
+
+    assertOnly(Kind.OBJECT_STORE_FAILED, "topic 'orders': the object /backup/a is missing");
+  }
+
   private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
     var state =
         new MachinesStatus(

@@ -42,8 +42,8 @@ public final class Cleaner {
     }
     CleanerProgress progress = mark.step(source);
     if (progress instanceof CleanerProgress.Marked marked) {
+      sweep = new Sweep(plan, sizes, replaced, marked.firstDirty(), mark.keepsProducer());
       mark = null;
-      sweep = new Sweep(plan, sizes, replaced, marked.firstDirty());
     }
     return progress;
   }

@@ -2,8 +2,12 @@ package io.tidemark.log.compaction;
 
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordReader;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /**
  * The first phase of a pass: it finds the replaced records, and writes nothing. Each round fills
@@ -18,6 +22,11 @@ final class Mark {
 
   /** Empty between steps. */
   private final HashedRecords waiting;
+
+  /** By producer, for a pass that lags. The log may only remember later ones. */
+  private final Map<Long, Long> lastBatches = new HashMap<>();
+
+  private final Map<Long, Long> lastMarkers = new HashMap<>();
 
   private Scan scan;
   private boolean filling;
@@ -130,7 +139,24 @@ final class Mark {
     dirtyBytes = 0;
   }
 
+  /**
+   * Whether the sweep keeps the producer of the batch at a base offset. A copy or a backup that
+   * ends at the pass's high watermark must know the producers as they were there.
+   */
+  LongPredicate keepsProducer() {
+    Set<Long> kept = new HashSet<>(remembered);
+    kept.addAll(lastBatches.values());
+    kept.addAll(lastMarkers.values());
+    long unread = plan.lags() && !lastRound ? roundEnd : Long.MAX_VALUE;
+    return offset -> offset >= unread || kept.contains(offset);
+  }
+
   private void mark(RecordBatch batch) {
+    if (plan.lags()
+        && batch.hasProducerId()
+        && plan.log().producers().epochOf(batch.producerId()) >= 0) {
+      (batch.isControl() ? lastMarkers : lastBatches).put(batch.producerId(), batch.baseOffset());
+    }
     boolean hidden = plan.isHidden(batch);
     boolean keptMarker = batch.isControl() && remembered.contains(batch.baseOffset());
     for (RecordReader record = batch.reader(); record.next(); number++) {

@@ -14,8 +14,17 @@ import java.util.UUID;
  * @param highWatermark the one that makes these offsets stable
  * @param retained the records that must stay
  * @param salt secret, and new for each pass
+ * @param lags whether the log has committed records above {@code highWatermark}, because the pass
+ *     waits for uploads
  */
-public record PassPlan(LogState log, long end, long highWatermark, Retained retained, UUID salt) {
+public record PassPlan(
+    LogState log, long end, long highWatermark, Retained retained, UUID salt, boolean lags) {
+
+  /** A pass up to the log's own high watermark. */
+  public PassPlan(LogState log, long end, long highWatermark, Retained retained, UUID salt) {
+    this(log, end, highWatermark, retained, salt, false);
+  }
+
   /**
    * The committed records that a pass must keep even if they are replaced or deleted.
    *

@@ -7,7 +7,7 @@ import io.tidemark.record.BatchRewriter;
 import io.tidemark.record.ParsedBatches;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordReader;
-import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /** The second phase of a pass: it turns the records that survive into events. */
@@ -16,7 +16,7 @@ final class Sweep {
   private final int eventBytes;
   private final ReplacedRecords replaced;
   private final long firstDirty;
-  private final Set<Long> remembered;
+  private final LongPredicate keepsProducer;
   private final Scan scan;
   private final BatchRewriter out;
 
@@ -26,12 +26,17 @@ final class Sweep {
   private long tombstonesRemovedBelow;
   private boolean keptTombstone;
 
-  Sweep(PassPlan plan, CleanerSizes sizes, ReplacedRecords replaced, long firstDirty) {
+  Sweep(
+      PassPlan plan,
+      CleanerSizes sizes,
+      ReplacedRecords replaced,
+      long firstDirty,
+      LongPredicate keepsProducer) {
     this.plan = plan;
     this.eventBytes = sizes.event();
     this.replaced = replaced;
     this.firstDirty = firstDirty;
-    this.remembered = plan.rememberedBatches();
+    this.keepsProducer = keepsProducer;
     this.scan = new Scan(plan.log().startOffset(), plan.end(), sizes.read());
     this.out = new BatchRewriter(plan.log().startOffset(), sizes.batch());
     this.tombstonesRemovedBelow = plan.log().cleaning().range().tombstonesRemovedBelow();
@@ -59,7 +64,7 @@ final class Sweep {
     }
     long first = number;
     Predicate<RecordReader> survives = plan.isHidden(batch) ? record -> false : this::survives;
-    if (!batch.hasProducerId() || !remembered.contains(batch.baseOffset())) {
+    if (!batch.hasProducerId() || !keepsProducer.test(batch.baseOffset())) {
       out.merge(batch, survives);
     } else if (batch.isControl()) {
       out.keepMarker(batch);

@@ -1,0 +1,178 @@
+package io.tidemark.replica;
+
+import io.tidemark.archive.ArchiveSettings;
+import io.tidemark.archive.ArchiveTask;
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.Cover;
+import io.tidemark.archive.LogRange;
+import io.tidemark.archive.MemoryStore;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.archive.ReadCache;
+import io.tidemark.archive.RemoteLog;
+import io.tidemark.common.Acks;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.metadata.Tiering;
+import io.tidemark.metadata.TimestampRules;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.replication.ReplicaScenario;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assertions;
+
+/** The replicas of a partition with an object store. A test says when the store works. */
+final class ArchivedPartition {
+  static final long INTERVAL_MS = 1_000;
+  static final long ALL = TopicRules.UNLIMITED;
+
+  /** A task that the store has not begun. */
+  record Task(ScenarioReplica replica, ArchiveTask task) {}
+
+  final ReplicaScenario scenario;
+  final MemoryStore store = new MemoryStore();
+  final PartitionFolder folder = new PartitionFolder(store, "cluster/topic-0/");
+  final Deque<Task> tasks = new ArrayDeque<>();
+  private final Deque<Runnable> reads = new ArrayDeque<>();
+  boolean storeIsAway;
+
+  ArchivedPartition(TopicRules rules, int... ids) {
+    scenario = new ReplicaScenario(ids).ruledBy(rules);
+    scenario.shell = this::perform;
+    for (int id : ids) {
+      scenario.replica(id).archive = new ArchiveSettings("memory:", INTERVAL_MS, 1 << 10);
+    }
+  }
+
+  static TopicRules rules(long retentionMs, CompactionSettings compaction, Tiering tiering) {
+    return new TopicRules(
+        1, 1 << 20, ALL, retentionMs, TimestampRules.upTo(ALL), false, compaction, tiering);
+  }
+
+  /** Nothing stays on the disk after its upload. */
+  static TopicRules tiered() {
+    return rules(ALL, null, new Tiering(0, ALL));
+  }
+
+  RemoteLog remote() {
+    return new RemoteLog(
+        folder, new ReadCache(it -> CompletableFuture.supplyAsync(it, Runnable::run), 1 << 20));
+  }
+
+  private boolean perform(ScenarioReplica replica, ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.UseArchive use) {
+      tasks.add(new Task(replica, use.task()));
+    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
+      var event = remote().install(read.startOffset(), read.localStartOffset(), read.epoch());
+      reads.add(
+          () ->
+              scenario.input(
+                  replica.id, new ReplicaInput.TrailerRead(read.requestId(), event.join(), null)));
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
+      RemoteLog.Read found =
+          remote().read(read.log(), read.from(), read.limit(), read.maxBytes()).join();
+      scenario.answered(
+          replica.id, read.token(), read.answerWith(found.batches(), found.aborted()));
+    } else if (effect instanceof ReplicaEffect.CheckRetention) {
+      reads.add(() -> checkRetention(replica.id));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void checkRetention(int id) {
+    boolean full = scenario.replica(id).space.nearlyFull();
+    scenario.input(id, new ReplicaInput.CheckRetention(scenario.wallClockMs(), full));
+  }
+
+  /** The store does the task, and its answer is returned instead of delivered. */
+  ReplicaInput run(Task next) {
+    ArchiveTask task = next.task();
+    try {
+      if (storeIsAway) {
+        throw new ObjectStoreException("the store is away", null);
+      }
+      return new ReplicaInput.ArchiveUsed(
+          task,
+          task.run(
+              (from, limit, bytes) -> next.replica().disk.read(task.log(), from, limit, bytes),
+              folder,
+              scenario.wallClockMs()),
+          null);
+    } catch (ObjectStoreException e) {
+      return new ReplicaInput.ArchiveUsed(task, null, e.getMessage());
+    }
+  }
+
+  /** Everything that can happen without time passing, also in the store. */
+  void pump() {
+    for (scenario.pump(); !tasks.isEmpty() || !reads.isEmpty(); scenario.pump()) {
+      if (reads.isEmpty()) {
+        Task next = tasks.poll();
+        scenario.input(next.replica().id, run(next));
+      } else {
+        reads.poll().run();
+      }
+    }
+  }
+
+  void pass(long millis) {
+    for (long passed = 0; passed < millis; passed += 100) {
+      pump();
+      scenario.pass(100);
+    }
+    pump();
+  }
+
+  /** Each value in a batch of its own. The store does nothing meanwhile. */
+  void write(String... values) {
+    for (String value : values) {
+      long token = scenario.produce(scenario.state().leader(), Acks.ALL, value);
+      scenario.pump();
+      Assertions.assertEquals(ErrorCode.NONE, scenario.errorOf(token));
+    }
+  }
+
+  LogState log(int id) {
+    return scenario.replica(id).disk.state();
+  }
+
+  Cover coverOf(int id) {
+    return ArchivedLog.list(folder).cover(LogRange.of(log(id), log(id).endOffset()));
+  }
+
+  /** Each object as {@code first-end@epoch}. */
+  String objects() {
+    return String.join(
+        " ",
+        ArchivedLog.list(folder).names().stream()
+            .map(
+                it ->
+                    (it.base() == null ? "" : "base:")
+                        + it.first()
+                        + "-"
+                        + it.end()
+                        + "@"
+                        + it.epoch())
+            .toList());
+  }
+
+  /** What a reader of that replica gets, as {@code offset@epoch value}. */
+  List<String> readAll(int id) {
+    List<String> all = new ArrayList<>();
+    for (long next = log(id).startOffset(); next < log(id).endOffset(); ) {
+      FetchResponse answer = scenario.fetchedBy(scenario.read(id, next, 0));
+      List<String> records = ScenarioBatches.records(answer.records());
+      Assertions.assertFalse(records.isEmpty(), answer::toString);
+      all.addAll(records);
+      next += records.size();
+    }
+    return all;
+  }
+}

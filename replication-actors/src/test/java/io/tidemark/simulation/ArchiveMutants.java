@@ -1,0 +1,111 @@
+package io.tidemark.simulation;
+
+import io.tidemark.archive.ArchiveProgress;
+import io.tidemark.archive.ArchiveTask;
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.Cover;
+import io.tidemark.archive.LogRange;
+import io.tidemark.archive.ObjectName;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.log.LogState;
+import io.tidemark.log.compaction.BatchSource;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.replica.ReplicaInput;
+import java.util.List;
+
+/** Mistakes in uploads, tiering and the deletion of objects. */
+final class ArchiveMutants {
+  private ArchiveMutants() {}
+
+  /** A new leader continues after the last object, whichever history it is from. */
+  static final class EpochIgnored extends Rules {
+    @Override
+    ArchiveProgress archive(
+        ArchiveTask task, BatchSource source, PartitionFolder folder, long now) {
+      ArchiveProgress right = task.run(source, folder, now);
+      List<ObjectName> all =
+          ArchivedLog.list(folder).names().stream()
+              .filter(it -> it.base() == null && !it.isDeletionMark())
+              .toList();
+      Cover cover = new Cover(right.cover().start(), right.cover().end(), all);
+      return task instanceof ArchiveTask.Listing && right.cover().cleanedHighWatermark() == 0
+          ? new ArchiveProgress(
+              cover,
+              cover.firstMissingFrom(right.offset()),
+              right.producers(),
+              right.baseParts(),
+              right.baseProducers(),
+              right.bytesAfterBase(),
+              now)
+          : right;
+    }
+  }
+
+  /** Uploads the records of open transactions. */
+  static final class UploadAboveLso extends Rules {
+    @Override
+    ArchiveProgress archive(
+        ArchiveTask task, BatchSource source, PartitionFolder folder, long now) {
+      return task instanceof ArchiveTask.Upload it && it.base() == null
+          ? new ArchiveTask.Upload(
+                  it.log(),
+                  it.before(),
+                  Math.max(it.limit(), it.log().highWatermark()),
+                  null,
+                  it.maxBytes())
+              .run(source, folder, now)
+          : task.run(source, folder, now);
+    }
+  }
+
+  /** An upload counts when it is sent, so local records are deleted before the store has them. */
+  static final class DeleteBeforeUpload extends Rules {
+    @Override
+    long uploadIsAnswered(long afterNanos) {
+      return 1;
+    }
+  }
+
+  /** Deletes the objects below the local start, not those below the start. */
+  static final class ObjectDeletedBeforeStart extends Rules {
+    @Override
+    void deleteUnneeded(
+        ArchivedLog listing,
+        PartitionFolder folder,
+        LogRange oldest,
+        LogRange newest,
+        LogState now) {
+      LogRange local = new LogRange(now.localStartOffset(), now.endOffset(), now.epochs());
+      listing.deleteUnneeded(
+          folder, now.hasRemotePart() ? local : oldest, now.hasRemotePart() ? local : newest);
+    }
+  }
+
+  /** Deletes all objects that the newest backup does not need. */
+  static final class OldBackupsIgnored extends Rules {
+    @Override
+    void deleteUnneeded(
+        ArchivedLog listing,
+        PartitionFolder folder,
+        LogRange oldest,
+        LogRange newest,
+        LogState now) {
+      listing.deleteUnneeded(folder, newest, newest);
+    }
+  }
+
+  /** Followers clean records that their leader has not uploaded. */
+  static final class FollowerCleansAhead extends Rules {
+    @Override
+    void input(ReplicaShell replica, ReplicaInput input) {
+      if (input instanceof ReplicaInput.Answered it
+          && it.response() instanceof FetchResponse fetched
+          && fetched.archived().localStartOffset() == 0) {
+        replica.step(
+            new ReplicaInput.Answered(it.requestId(), fetched.with(FetchResponse.Archived.NONE)));
+      } else {
+        replica.step(input);
+      }
+    }
+  }
+}
