@@ -62,6 +62,7 @@ class ArchitectureTest {
           Map.entry("log.JournalSpace", "deletes the events that the log's actor does not need"),
           Map.entry("log.LogSerializer", "Akka's serializer of log events"),
           Map.entry("log.PartitionLog", "the actor that writes the log"),
+          Map.entry("log.RecoveryPermits", "lets the logs' actors recover"),
           Map.entry("log.SnapshotRetry", "asks the snapshot store's actor"));
 
   private static JavaClasses classes;
