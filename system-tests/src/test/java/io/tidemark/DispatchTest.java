@@ -134,7 +134,7 @@ class DispatchTest {
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
-                  + " DescribeBackups FinishRestore ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
+                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
           new Exemption(
               "QuorumTransport QuorumEffect",
               "ControllerReplica does the others",

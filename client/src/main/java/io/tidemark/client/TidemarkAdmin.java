@@ -216,6 +216,17 @@ public final class TidemarkAdmin {
     return change(null, new UnregisterBroker(brokerId));
   }
 
+  /**
+   * Raises the cluster's feature level to the highest one that all nodes support, and returns it.
+   * <b>This cannot be undone</b>: versions without that level no longer start. Fails while a node
+   * is down, or still runs an older version. At the highest level already, it changes nothing.
+   */
+  public CompletionStage<Integer> raiseFeatureLevel() {
+    return metadata
+        .require(null, new ControllerRequest.RaiseLevel())
+        .thenApply(answer -> ((ControllerResponse.LevelRaised) answer).level());
+  }
+
   /** The leader and the voters of the controller quorum, and how far each has replicated. */
   public CompletionStage<QuorumDescription> describeQuorum() {
     return metadata

@@ -26,9 +26,7 @@ public final class Tidemark implements Extension {
       try {
         return new Tidemark(Node.start(system));
       } catch (RuntimeException | Error e) {
-        // Otherwise it could join the Akka cluster, and the other nodes would rely on it.
-        CoordinatedShutdown.get(system).runAll(new StartFailed());
-        system.terminate();
+        endAfterFailedStart(system);
         throw e;
       }
     }
@@ -40,6 +38,13 @@ public final class Tidemark implements Extension {
   private Tidemark(Node node) {
     this.node = node;
     this.failovers = new Failovers(node.failovers());
+    node.misfit().thenRun(() -> endAfterFailedStart(node.system()));
+  }
+
+  /** Otherwise it could join the Akka cluster, and the other nodes would rely on it. */
+  private static void endAfterFailedStart(ActorSystem<?> system) {
+    CoordinatedShutdown.get(system).runAll(new StartFailed());
+    system.terminate();
   }
 
   /**
@@ -48,6 +53,8 @@ public final class Tidemark implements Extension {
    *
    * @throws IllegalArgumentException when a setting is wrong; names path, value and what is allowed
    * @throws IllegalStateException when the controller quorum's log was removed from the directory
+   * @throws io.tidemark.common.StorageException when the directory cannot be used, for example
+   *     because this version does not support its feature level
    */
   public static Tidemark get(ActorSystem<?> system) {
     return Id.INSTANCE.apply(system);
@@ -130,6 +137,9 @@ public final class Tidemark implements Extension {
   /**
    * Completes with the reason when this node's directory has the data of another cluster. Such a
    * node can never join this cluster: end it.
+   *
+   * <p>It also completes when this version does not support the cluster's feature level. The node
+   * then terminates its actor system.
    */
   public CompletionStage<String> refused() {
     return node.refused();

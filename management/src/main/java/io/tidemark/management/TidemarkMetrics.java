@@ -12,6 +12,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.management.status.ClusterHealth;
 import io.tidemark.management.status.History;
 import io.tidemark.management.watch.ClusterWatch;
+import io.tidemark.version.Build;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
@@ -48,6 +49,15 @@ public final class TidemarkMetrics implements MeterBinder {
   }
 
   private void bindNode(MeterRegistry registry) {
+    gauge(
+        registry,
+        "feature.level",
+        "The cluster's feature level",
+        it -> it.broker().image().versions().level().number());
+    Gauge.builder("tidemark.feature.level.supported", Build.CURRENT, Build::maxLevel)
+        .description("The highest feature level of this node's version")
+        .tag("version", Build.CURRENT.version())
+        .register(registry);
     gauge(
         registry,
         "ready",

@@ -32,6 +32,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
+import io.tidemark.version.Build;
 import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,6 +107,17 @@ class DashboardApiTest {
 
   private static List<String> offsets(String query) throws Exception {
     return bob.get(ORDERS + query).findValuesAsText("offset");
+  }
+
+  @Test
+  void the_status_has_the_versions_and_only_an_administrator_may_raise_the_level()
+      throws Exception {
+    int level = Build.CURRENT.maxLevel();
+    bob.await("status", it -> it.get("featureLevel").asInt() == level);
+
+    assertEquals(Build.CURRENT.version(), bob.get("status").at("/nodes/0/version").asText());
+    assertEquals(403, bob.send("PUT", "level").statusCode());
+    assertEquals("{\"level\":%d}".formatted(level), ada.send("PUT", "level").body());
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
+import io.tidemark.version.Build;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -106,6 +107,12 @@ class ManagementTest {
         await(it -> it.get("tidemark_partitions") == 6 && it.get("tidemark_leaders") == 6);
     assertEquals(1, healthy.get("tidemark_controller_active"));
     assertEquals(3, healthy.get("tidemark_brokers"));
+    double levels = 3 * Build.CURRENT.maxLevel();
+    assertEquals(
+        levels,
+        healthy.get(
+            "tidemark_feature_level_supported{version=\"%s\"}".formatted(Build.CURRENT.version())));
+    await(it -> it.get("tidemark_feature_level") == levels);
     assertEquals(3, healthy.get("tidemark_ready"));
     assertEquals(18, healthy.get("tidemark_replicas"));
     assertEquals(0, healthy.get("tidemark_partitions_under_replicated"));

@@ -55,6 +55,8 @@ public enum ErrorCode {
   CLUSTER_AUTHORIZATION_FAILED(31, false),
   /** A record's timestamp is further ahead of the leader's clock than the topic allows. */
   INVALID_TIMESTAMP(32, false),
+  /** A node's version or the cluster's feature level is too low or too high for the request. */
+  UNSUPPORTED_VERSION(35, false),
   TOPIC_ALREADY_EXISTS(36, false),
   /** The topic cannot have this number of partitions. */
   INVALID_PARTITIONS(37, false),

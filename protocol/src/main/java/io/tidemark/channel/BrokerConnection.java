@@ -1,5 +1,7 @@
 package io.tidemark.channel;
 
+import io.tidemark.common.ErrorCode;
+import io.tidemark.version.NeededLevel;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ClientMessages;
 import io.tidemark.wire.ReplicaMessage;
@@ -29,11 +31,13 @@ public final class BrokerConnection {
    */
   private record Call(Class<?> type, long sentAt, CompletableFuture<Object> answer) {}
 
+  private record Outgoing(int number, Object request, Frames.Frame frame) {}
+
   private final Map<Integer, Call> calls = new ConcurrentHashMap<>();
   private final AtomicInteger numbers = new AtomicInteger();
 
   /** For at most the time of a look-up in the DNS and a greeting. */
-  private final List<Frames.Frame> waiting = new ArrayList<>();
+  private final List<Outgoing> waiting = new ArrayList<>();
 
   private volatile Connection open;
   private volatile IOException failure;
@@ -61,7 +65,7 @@ public final class BrokerConnection {
 
   private synchronized void opened(Connection connection, ChannelLoop loop) {
     connection.open(loop, new Answers(), MAX_FRAME_BYTES);
-    waiting.forEach(connection::send);
+    waiting.forEach(it -> transmit(connection, it));
     waiting.clear();
     open = connection;
   }
@@ -87,29 +91,53 @@ public final class BrokerConnection {
   /** Completes with a {@link ReplicaMessage.Reply}, or with an {@link IOException}. */
   public CompletableFuture<Object> ask(ReplicaMessage.Ask ask) {
     int number = numbers.incrementAndGet();
-    return send(number, ReplicaMessage.Reply.class, Frames.call(number, ask));
+    return send(ReplicaMessage.Reply.class, new Outgoing(number, ask, Frames.call(number, ask)));
   }
 
   /** Completes with the answer, or with an {@link IOException}. */
   public CompletableFuture<Object> ask(BrokerMessage request) {
     int number = numbers.incrementAndGet();
     ClientMessages.Kind<?, ?> kind = ClientMessages.kindOf(request);
-    return send(number, kind.answer(), Frames.call(number, kind, request));
+    return send(kind.answer(), new Outgoing(number, request, Frames.call(number, kind, request)));
   }
 
-  private CompletableFuture<Object> send(int number, Class<?> type, Frames.Frame frame) {
+  private CompletableFuture<Object> send(Class<?> type, Outgoing outgoing) {
+    int number = outgoing.number();
     Call call = new Call(type, System.nanoTime(), new CompletableFuture<>());
     calls.put(number, call);
     if (failure != null) {
       fail(number, failure);
-    } else if (open != null || !hold(frame)) {
-      open.send(frame);
+    } else if (open != null || !hold(outgoing)) {
+      transmit(open, outgoing);
     }
     return call.answer();
   }
 
-  private synchronized boolean hold(Frames.Frame frame) {
-    return open == null && waiting.add(frame);
+  private synchronized boolean hold(Outgoing outgoing) {
+    return open == null && waiting.add(outgoing);
+  }
+
+  /** An older broker would close the connection for a request that it does not know. */
+  private void transmit(Connection connection, Outgoing outgoing) {
+    int version = connection.version();
+    int needed =
+        version == ProtocolVersions.CURRENT.highest()
+            ? version
+            : NeededLevel.of(outgoing.request());
+    if (needed <= version) {
+      connection.send(outgoing.frame());
+      return;
+    }
+    Call call = calls.remove(outgoing.number());
+    if (call != null) {
+      String reason =
+          "this request needs feature level %d, but the broker runs an older version that ends at level %d; upgrade all nodes, and then run 'tidemark raise-level'"
+              .formatted(needed, version);
+      ClientMessages.refusalOf(outgoing.request(), ErrorCode.UNSUPPORTED_VERSION, reason)
+          .ifPresentOrElse(
+              call.answer()::complete,
+              () -> call.answer().completeExceptionally(new IOException(reason)));
+    }
   }
 
   private final class Answers implements Connection.Handler {

@@ -37,7 +37,9 @@ final class ClientHandshake implements Connection.Handler {
             target.port().toString(),
             isClient ? login.user() : own.self(),
             target.node(),
-            secret.isEmpty() ? "" : SecretProof.nonce());
+            secret.isEmpty() ? "" : SecretProof.nonce(),
+            own.versions());
+    connection.speaks(own.versions().highest());
   }
 
   @Override
@@ -59,7 +61,9 @@ final class ClientHandshake implements Connection.Handler {
 
   @Override
   public void received(byte kind, ByteBuffer body) {
-    if (kind == Frames.CHALLENGE && proof == null) {
+    if (kind == Frames.VERSIONS && greeted && proof == null) {
+      connection.speaks(hello.versions().agreeWith(Frames.versions(body)));
+    } else if (kind == Frames.CHALLENGE && proof == null) {
       if (secret.isEmpty()) {
         throw new IllegalArgumentException(
             "the node wants a secret; set tidemark.security."

@@ -75,6 +75,7 @@ public final class Connection implements ChannelLoop.Selectable {
   private volatile long lastReceivedAt;
   private volatile boolean connected;
   private volatile boolean refused;
+  private volatile int version;
 
   /**
    * @param tls null for none
@@ -316,6 +317,15 @@ public final class Connection implements ChannelLoop.Selectable {
   /** The memory of incomplete and unsent frames. */
   long bufferedBytes() {
     return closed.isDone() ? 0 : inbox.bufferedBytes() + outbox.bufferedBytes();
+  }
+
+  void speaks(int agreed) {
+    version = agreed;
+  }
+
+  /** The version of the protocol that the greeting has agreed on. */
+  int version() {
+    return version;
   }
 
   String host() {

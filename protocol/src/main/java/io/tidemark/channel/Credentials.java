@@ -8,4 +8,9 @@ import io.tidemark.security.SecuritySettings;
  * @param self its address
  * @param certificates null without TLS
  */
-record Credentials(String self, SecuritySettings settings, Certificates certificates) {}
+record Credentials(
+    String self, SecuritySettings settings, Certificates certificates, ProtocolVersions versions) {
+  Credentials(String self, SecuritySettings settings, Certificates certificates) {
+    this(self, settings, certificates, ProtocolVersions.CURRENT);
+  }
+}

@@ -17,7 +17,11 @@ import java.util.function.Consumer;
  * and the content. Big-endian. Messages use their own letters as types.
  */
 final class Frames {
-  /** The caller's first frame: magic number, version, and the fields of {@link Hello}. */
+  /**
+   * The caller's first frame: the magic number, its highest version of the protocol, the texts of
+   * {@link Hello}, and its lowest version. It never changes, because every version must understand
+   * it.
+   */
   static final byte HELLO = 0;
 
   /** Shows that the sender is alive. */
@@ -37,9 +41,15 @@ final class Frames {
    */
   static final byte WELCOME = 5;
 
+  /**
+   * The listener's lowest and highest version, if it does not speak the caller's highest one. Both
+   * sides then use the highest common version, or close the connection.
+   */
+  static final byte VERSIONS = 6;
+
   static final int LENGTH_BYTES = 4;
   private static final int MAGIC = 0x7469_6465;
-  private static final byte VERSION = 2;
+
   private static final ThreadLocal<ByteBuffer> HEAD =
       ThreadLocal.withInitial(() -> ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES));
 
@@ -65,7 +75,7 @@ final class Frames {
    * @param to the address of the expected node; empty for any
    * @param nonce the caller's challenge; empty without a secret
    */
-  record Hello(String port, String from, String to, String nonce) {}
+  record Hello(String port, String from, String to, String nonce, ProtocolVersions versions) {}
 
   static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
@@ -75,30 +85,38 @@ final class Frames {
     return of(
         HELLO,
         out -> {
-          out.putInt(MAGIC).put(VERSION);
+          out.putInt(MAGIC).put((byte) hello.versions().highest());
           for (String text : List.of(hello.port(), hello.from(), hello.to(), hello.nonce())) {
             out.putInt(bytes(text).length).put(bytes(text));
           }
+          out.put((byte) hello.versions().lowest());
         },
         NOTHING);
   }
 
   /**
-   * @throws IllegalArgumentException when this is not a greeting, or has another version
+   * @throws IllegalArgumentException when this is not a greeting
    */
   static Hello hello(ByteBuffer body) {
     if (body.remaining() < 5 || body.getInt() != MAGIC) {
       throw new IllegalArgumentException("the connection did not begin with a greeting");
     }
-    byte version = body.get();
-    if (version != VERSION) {
-      throw new IllegalArgumentException(
-          "the other side uses version "
-              + version
-              + " of the protocol, this program uses version "
-              + VERSION);
-    }
-    return new Hello(text(body), text(body), text(body), text(body));
+    int highest = Byte.toUnsignedInt(body.get());
+    return new Hello(
+        text(body),
+        text(body),
+        text(body),
+        text(body),
+        new ProtocolVersions(
+            body.hasRemaining() ? Byte.toUnsignedInt(body.get()) : highest, highest));
+  }
+
+  static Frame versions(ProtocolVersions versions) {
+    return of(VERSIONS, new byte[] {(byte) versions.lowest(), (byte) versions.highest()});
+  }
+
+  static ProtocolVersions versions(ByteBuffer body) {
+    return new ProtocolVersions(Byte.toUnsignedInt(body.get()), Byte.toUnsignedInt(body.get()));
   }
 
   /** On the client port, a request and its answer begin with the same number. */

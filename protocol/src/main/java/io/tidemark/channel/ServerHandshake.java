@@ -52,6 +52,11 @@ final class ServerHandshake implements Connection.Handler {
       throw new IllegalArgumentException(
           "the greeting is for the %s port of '%s'".formatted(hello.port(), hello.to()));
     }
+    if (hello.versions().highest() > own.versions().highest()
+        || hello.versions().highest() < own.versions().lowest()) {
+      connection.send(Frames.versions(own.versions()));
+    }
+    connection.speaks(own.versions().agreeWith(hello.versions()));
     if (connection.tls() != null) {
       welcome(certified(hello, connection.tls().session()), new byte[0]);
     } else if (own.settings().secret().isEmpty()) {

@@ -6,6 +6,8 @@ import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.version.Build;
+import io.tidemark.version.SinceLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,6 +48,7 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.DrainBroker.class, name = "drain-broker"),
   @JsonSubTypes.Type(value = ControllerRequest.ActivateBroker.class, name = "activate-broker"),
   @JsonSubTypes.Type(value = ControllerRequest.ReportDisk.class, name = "report-disk"),
+  @JsonSubTypes.Type(value = ControllerRequest.RaiseLevel.class, name = "raise-level"),
   @JsonSubTypes.Type(value = ControllerRequest.UnpinTopic.class, name = "unpin-topic"),
   @JsonSubTypes.Type(value = ControllerRequest.AlterSettings.class, name = "alter-settings"),
   @JsonSubTypes.Type(value = ControllerRequest.DescribeQuorum.class, name = "describe-quorum"),
@@ -88,6 +91,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param withoutStorage whether its directory ends with its process
    * @param metadataOffset how much of the metadata log the broker has applied. It replaces only a
    *     registration that it has read, so a late request of a dead process replaces no live one
+   * @param version with the two levels, its {@link Build}
    */
   record RegisterBroker(
       int brokerId,
@@ -103,8 +107,15 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       @OptionalField String kafkaAddress,
       @OptionalField int clientPort,
       @OptionalField boolean withoutStorage,
-      long metadataOffset)
+      long metadataOffset,
+      @OptionalField String version,
+      @OptionalField int minLevel,
+      @OptionalField int maxLevel)
       implements ControllerRequest {
+
+    public Build build() {
+      return new Build(version, minLevel, maxLevel);
+    }
 
     /** The same request, sent when the broker has applied this much metadata. */
     public RegisterBroker at(long offset) {
@@ -122,7 +133,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           kafkaAddress,
           clientPort,
           withoutStorage,
-          offset);
+          offset,
+          version,
+          minLevel,
+          maxLevel);
     }
 
     @Override
@@ -455,6 +469,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param reset settings to remove, unless they are also in {@code set}
    */
+  @SinceLevel(2)
   record AlterSettings(
       SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {
@@ -483,6 +498,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     public String toString() {
       return "AlterSettings[owner=%s, set=%s, reset=%s]"
           .formatted(owner, new TreeSet<>(set.keySet()), reset);
+    }
+  }
+
+  /** Raises the cluster's feature level to the highest one that all nodes support (KIP-778). */
+  record RaiseLevel() implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.cluster(Operation.ALTER);
     }
   }
 

@@ -21,6 +21,7 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerResponse.BrokerRegistered.class, name = "broker-registered"),
   @JsonSubTypes.Type(value = ControllerResponse.HeartbeatAnswered.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = ControllerResponse.SessionConfirmed.class, name = "session-confirmed"),
+  @JsonSubTypes.Type(value = ControllerResponse.LevelRaised.class, name = "level-raised"),
   @JsonSubTypes.Type(value = ControllerResponse.Done.class, name = "done"),
   @JsonSubTypes.Type(value = ControllerResponse.TopicConfigs.class, name = "topic-configs"),
   @JsonSubTypes.Type(value = ControllerResponse.QuorumDescribed.class, name = "quorum-described"),
@@ -54,6 +55,11 @@ public sealed interface ControllerResponse extends Response {
   record SessionConfirmed(ErrorCode error, long timeoutMs) implements ControllerResponse {}
 
   record Done(ErrorCode error) implements ControllerResponse {}
+
+  /**
+   * @param level the cluster's feature level now; it may have had it before
+   */
+  record LevelRaised(ErrorCode error, int level) implements ControllerResponse {}
 
   record TopicCreated(ErrorCode error, UUID topicId) implements ControllerResponse {}
 

@@ -1,8 +1,13 @@
 package io.tidemark.protocol;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.tidemark.common.Acl;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
+import io.tidemark.version.Build;
+import io.tidemark.version.FeatureLevel;
+import io.tidemark.version.SinceLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -27,8 +32,42 @@ public sealed interface MetadataRecord {
       String rack,
       int maxMessageBytes,
       @OptionalField String kafkaAddress,
-      @OptionalField int clientPort)
-      implements MetadataRecord {}
+      @OptionalField int clientPort,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) String version,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
+      implements MetadataRecord {
+
+    /** Of a broker that names no build. */
+    public BrokerRegistered(
+        int brokerId,
+        UUID incarnation,
+        UUID directoryId,
+        String address,
+        int livenessPort,
+        String rack,
+        int maxMessageBytes,
+        String kafkaAddress,
+        int clientPort) {
+      this(
+          brokerId,
+          incarnation,
+          directoryId,
+          address,
+          livenessPort,
+          rack,
+          maxMessageBytes,
+          kafkaAddress,
+          clientPort,
+          "",
+          0,
+          0);
+    }
+
+    public Build build() {
+      return new Build(version, minLevel, maxLevel);
+    }
+  }
 
   /**
    * @param expired whether the broker's session timed out; otherwise its process was reported dead,
@@ -64,8 +103,15 @@ public sealed interface MetadataRecord {
       @OptionalField boolean expired,
       @OptionalField String kafkaAddress,
       @OptionalField int clientPort,
-      @OptionalField boolean revoked)
-      implements MetadataRecord {}
+      @OptionalField boolean revoked,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) String version,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
+      implements MetadataRecord {
+    public Build build() {
+      return new Build(version, minLevel, maxLevel);
+    }
+  }
 
   /**
    * @param configs the topic's own settings
@@ -101,6 +147,12 @@ public sealed interface MetadataRecord {
   /** The complete new state of a new or changed partition. */
   record PartitionChanged(PartitionId partition, PartitionState state) implements MetadataRecord {}
 
+  /**
+   * From here on, the formats of this level may be used (KIP-778). It is the first record of a
+   * snapshot, so that an older build stops before a record that it does not know.
+   */
+  record FeatureLevelSet(FeatureLevel level) implements MetadataRecord {}
+
   /** The cluster's ID in a snapshot. In the log, it comes from the first registration. */
   record ClusterNamed(UUID clusterId) implements MetadataRecord {}
 
@@ -131,6 +183,7 @@ public sealed interface MetadataRecord {
   record DirectorySeen(UUID directoryId, long offset) {}
 
   /** Replaces all settings of one owner. */
+  @SinceLevel(2)
   record SettingsChanged(SettingsOwner owner, Map<String, String> values)
       implements MetadataRecord {
     public SettingsChanged {

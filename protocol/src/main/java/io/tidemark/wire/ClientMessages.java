@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.deser.std.NullifyingDeserializer;
 import com.fasterxml.jackson.databind.ser.std.NullSerializer;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.PlainCbor;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
@@ -23,6 +24,7 @@ import io.tidemark.wire.ReplicaMessage.ControllerAnswered;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -107,6 +109,20 @@ public final class ClientMessages {
         .filter(predicate)
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("the client port has no request " + name));
+  }
+
+  /** The answer of a broker that refuses the message; empty if its answer can have no reason. */
+  public static Optional<Object> refusalOf(Object message, ErrorCode error, String reason) {
+    if (message instanceof ReplicaMessage.Ask it) {
+      return Optional.of(
+          new ReplicaMessage.Reply(it.requestId(), it.request().refused(error, reason)));
+    } else if (message instanceof AskController it) {
+      return Optional.of(
+          new ControllerAnswered(it.requestId(), it.request().refused(error, reason)));
+    } else if (message instanceof AskGroup it) {
+      return Optional.of(new GroupAnswered(it.requestId(), it.request().refused(error, reason)));
+    }
+    return Optional.empty();
   }
 
   public static ByteBuffer write(Object message) {

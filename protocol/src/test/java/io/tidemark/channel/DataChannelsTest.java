@@ -294,7 +294,8 @@ class DataChannelsTest {
   }
 
   private static byte[] hello(String from, String to) {
-    ByteBuffer head = Frames.hello(new Frames.Hello("data", from, to, "")).head();
+    ByteBuffer head =
+        Frames.hello(new Frames.Hello("data", from, to, "", ProtocolVersions.CURRENT)).head();
     byte[] bytes = new byte[head.remaining()];
     head.get(bytes);
     return bytes;

@@ -1,7 +1,6 @@
 package io.tidemark.channel;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -154,17 +153,15 @@ class FramingTest {
   }
 
   @Test
-  void a_handshake_from_another_program_or_version_is_detected() {
-    Frames.Hello hello = new Frames.Hello("data", "akka://a@host:1", "akka://b@host:2", "nonce");
+  void a_handshake_from_another_program_is_detected() {
+    Frames.Hello hello =
+        new Frames.Hello(
+            "data", "akka://a@host:1", "akka://b@host:2", "nonce", new ProtocolVersions(3, 200));
     ByteBuffer body = Frames.hello(hello).head().position(5).slice();
 
     assertEquals(hello, Frames.hello(body.duplicate()));
     assertThrows(RuntimeException.class, () -> Frames.hello(body.duplicate().limit(20)));
     assertThrows(RuntimeException.class, () -> Frames.hello(ByteBuffer.wrap("GET / H".getBytes())));
-    ByteBuffer newer = ByteBuffer.allocate(body.remaining()).put(body).put(4, (byte) 9).flip();
-    RuntimeException refused = assertThrows(RuntimeException.class, () -> Frames.hello(newer));
-    assertTrue(refused.getMessage().contains("version 9"), refused.getMessage());
-    assertFalse(body.hasRemaining());
   }
 
   @Test

@@ -4,8 +4,10 @@ import io.tidemark.broker.BrokerEffect.AskController;
 import io.tidemark.broker.BrokerEffect.Report;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.controller.FeatureLevels;
 import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Versions;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
@@ -15,6 +17,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
+import io.tidemark.version.NeededLevel;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;
@@ -106,7 +109,7 @@ public class BrokerCore {
     } else if (input instanceof BrokerInput.ControllerAnswered answer) {
       answered(answer.requestId(), answer.response(), now, out);
     } else if (input instanceof BrokerInput.Requested asked) {
-      link.ask(asked.token(), asked.request(), now, out);
+      requested(asked, now, out);
     } else if (input instanceof BrokerInput.TopicRequested topicRequest) {
       autoCreateTopic(topicRequest.topic(), now, out);
     } else if (input instanceof BrokerInput.ViewTaken taken) {
@@ -151,6 +154,21 @@ public class BrokerCore {
       throw new IllegalArgumentException("unknown input " + input);
     }
     return out;
+  }
+
+  /** An older controller would not answer a request that it does not know. */
+  private void requested(BrokerInput.Requested asked, long now, List<BrokerEffect> out) {
+    int needed = NeededLevel.of(asked.request());
+    Versions versions = image.versions();
+    if (cluster.isCurrent() && !versions.allows(needed) && needed > versions.commonLevel()) {
+      out.add(
+          new BrokerEffect.Answer(
+              asked.token(),
+              FeatureLevels.tooEarly(
+                  asked.request().getClass().getSimpleName(), needed, versions)));
+    } else {
+      link.ask(asked.token(), asked.request(), now, out);
+    }
   }
 
   private void metadataChanged(MetadataChange change, long now, List<BrokerEffect> out) {
@@ -245,11 +263,12 @@ public class BrokerCore {
         && lifecycle.phase() == BrokerLifecycle.Phase.REGISTERING
         && !refusal.message().equals(lastRefusal)
         && (refusal.error() == ErrorCode.INCONSISTENT_CLUSTER_ID
+            || refusal.error() == ErrorCode.UNSUPPORTED_VERSION
             || refusal.error() == ErrorCode.DUPLICATE_BROKER_REGISTRATION)) {
       lastRefusal = refusal.message();
       out.add(new Report(true, "the controller rejects this broker: " + refusal.message()));
-      if (refusal.error() == ErrorCode.INCONSISTENT_CLUSTER_ID) {
-        out.add(new BrokerEffect.Refused(refusal.message()));
+      if (refusal.error() != ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
+        out.add(new BrokerEffect.Refused(refusal.error(), refusal.message()));
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.log.MissingRange;
 import io.tidemark.log.SuppliedBatches;
 import io.tidemark.metadata.Broker;
@@ -69,8 +70,10 @@ public sealed interface BrokerEffect {
   /** The broker leads no partition and is in no ISR, so it can stop. */
   record Left() implements BrokerEffect {}
 
-  /** This broker's directory belongs to another cluster. */
-  record Refused(String reason) implements BrokerEffect {}
+  /**
+   * This broker can never join: its directory is another cluster's, or its version does not fit.
+   */
+  record Refused(ErrorCode error, String reason) implements BrokerEffect {}
 
   /** A message for the log. */
   record Report(boolean error, String message) implements BrokerEffect {}

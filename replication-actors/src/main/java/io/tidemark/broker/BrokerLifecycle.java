@@ -140,7 +140,10 @@ final class BrokerLifecycle {
             registration.kafkaAddress(),
             registration.clientPort(),
             registration.withoutStorage(),
-            0);
+            0,
+            registration.version(),
+            registration.minLevel(),
+            registration.maxLevel());
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
     outstanding = false;

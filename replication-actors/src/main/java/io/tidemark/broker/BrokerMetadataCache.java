@@ -43,6 +43,10 @@ final class BrokerMetadataCache {
     return controller;
   }
 
+  boolean isCurrent() {
+    return isCurrent;
+  }
+
   boolean lacks(String topic) {
     return !isCurrent || !image.topicsByName().containsKey(topic);
   }

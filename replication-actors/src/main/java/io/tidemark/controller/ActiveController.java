@@ -10,6 +10,7 @@ import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Versions;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
@@ -23,6 +24,8 @@ import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.NodeState;
+import io.tidemark.version.Build;
+import io.tidemark.version.NeededLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -44,6 +47,7 @@ final class ActiveController {
   private final UncleanElections uncleanElections;
   private final LeaderBalance balance;
   private final Healing healing;
+  private final FeatureLevels levels;
   private final UnlimitedRetention unlimitedRetention = new UnlimitedRetention();
   private final Map<String, String> topicDefaults;
   private MetadataImage latest;
@@ -56,6 +60,7 @@ final class ActiveController {
       Activated activated,
       ControllerSettings settings,
       Function<MetadataImage, MovePlan> planner,
+      Build build,
       long nowNanos) {
     if (activated.committed().nextOffset() != activated.nextOffset()) {
       throw new IllegalArgumentException(
@@ -74,6 +79,7 @@ final class ActiveController {
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
     balance = new LeaderBalance(settings.leaderBalanceInterval().toNanos(), nowNanos);
     healing = new Healing(settings.healing(), registration, planner);
+    levels = new FeatureLevels(build, settings.raiseLevelAfter().toNanos(), nowNanos);
     topicDefaults = settings.topicDefaults();
   }
 
@@ -88,8 +94,17 @@ final class ActiveController {
       return;
     }
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
-    ControllerResponse response = decide(requested, changes, nowNanos);
-    if (requested.request().validateOnly()) {
+    Versions versions = latest.versions();
+    ControllerResponse response =
+        versions.allowsAllOf(requested.request())
+            ? decide(requested, changes, nowNanos, effects)
+            : null;
+    if (response == null || !versions.allowsAllOf(changes.records())) {
+      int needed = NeededLevel.of(List.of(requested.request(), changes.records()));
+      response =
+          FeatureLevels.tooEarly(requested.request().getClass().getSimpleName(), needed, versions);
+      changes = new MetadataBatchBuilder(latest, standbys);
+    } else if (requested.request().validateOnly()) {
       changes = new MetadataBatchBuilder(latest, standbys);
     }
     if (requested.request() instanceof CreateTopic topic && !changes.isEmpty()) {
@@ -111,6 +126,12 @@ final class ActiveController {
     }
     MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
     Reply reply = new Reply(input.token(), input.decision().decide(changes));
+    if (!latest.versions().allowsAllOf(changes.records())) {
+      int needed = NeededLevel.of(changes.records());
+      effects.add(
+          new Reply(input.token(), FeatureLevels.tooEarly("restore", needed, latest.versions())));
+      return;
+    }
     append(changes, effects);
     pending.add(latest.nextOffset(), reply);
     pending.release(highWatermark, effects);
@@ -147,6 +168,12 @@ final class ActiveController {
     }
   }
 
+  void checkLevel(ControllerInput.CheckLevel input, long nowNanos, List<ControllerEffect> effects) {
+    MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+    levels.step(input.voters(), changes, nowNanos, effects);
+    append(changes, effects);
+  }
+
   void reported(LogEndReported report) {
     uncleanElections.reported(report);
   }
@@ -167,7 +194,10 @@ final class ActiveController {
   }
 
   private ControllerResponse decide(
-      Requested requested, MetadataBatchBuilder changes, long nowNanos) {
+      Requested requested,
+      MetadataBatchBuilder changes,
+      long nowNanos,
+      List<ControllerEffect> effects) {
     ControllerRequest request = requested.request();
     if (request instanceof RegisterBroker r) {
       return registration.register(r, changes, nowNanos);
@@ -230,6 +260,9 @@ final class ActiveController {
     if (request instanceof ControllerRequest.ReportDisk r) {
       return NodeChanges.change(r.brokerId(), node -> node.with(r.disk()), changes);
     }
+    if (request instanceof ControllerRequest.RaiseLevel) {
+      return levels.raise(changes, effects);
+    }
     if (request instanceof ControllerRequest.UnpinTopic r) {
       return Reassignment.unpin(r.topic(), changes);
     }
@@ -278,6 +311,11 @@ final class ActiveController {
 
   private void append(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
     if (!changes.isEmpty()) {
+      if (!latest.versions().allowsAllOf(changes.records())) {
+        // Older nodes could never read the log again.
+        throw new IllegalStateException(
+            "%s is too low for %s".formatted(latest.versions().level(), changes.records()));
+      }
       effects.add(new Append(latest.nextOffset(), changes.records()));
       latest = changes.image();
       changes.records().forEach(uncleanElections::noticed);

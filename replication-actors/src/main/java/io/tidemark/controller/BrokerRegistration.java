@@ -9,6 +9,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.NodeState;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -23,6 +24,8 @@ final class BrokerRegistration {
 
   /** Clients get it as it is. */
   private static final Pattern KAFKA_ADDRESS = Pattern.compile("(\\S{1,255}:\\d{1,5})?");
+
+  private static final Pattern VERSION = Pattern.compile("\\p{Graph}{0,100}");
 
   private final BrokerSessions sessions;
 
@@ -44,6 +47,11 @@ final class BrokerRegistration {
           id,
           request.clusterId(),
           cluster == null ? "(no cluster ID yet)" : cluster);
+    }
+    Optional<String> misfit =
+        request.build().misfit("the cluster", changes.image().versions().level());
+    if (misfit.isPresent()) {
+      return refuse(ErrorCode.UNSUPPORTED_VERSION, "%s", misfit.get());
     }
     Broker known = changes.image().brokers().get(id);
     if (known == null && changes.image().brokers().size() >= MAX_BROKERS) {
@@ -96,7 +104,10 @@ final class BrokerRegistration {
             request.rack(),
             request.maxMessageBytes(),
             request.kafkaAddress(),
-            request.clientPort()));
+            request.clientPort(),
+            request.version(),
+            request.minLevel(),
+            request.maxLevel()));
     changes.changeNode(id, node -> node.with(modeOf(request, node.mode())));
     sessions.recordHeartbeat(id, nowNanos);
     sessions.statusChanged(id, changes.image().nextOffset());
@@ -151,6 +162,10 @@ final class BrokerRegistration {
         || request.clientPort() < 0
         || request.clientPort() > 65_535
         || request.maxMessageBytes() <= 0
+        || request.version() == null
+        || !VERSION.matcher(request.version()).matches()
+        || request.minLevel() < 0
+        || request.maxLevel() < request.minLevel()
         || request.lost() == null
         || request.kafkaAddress() == null
         || !KAFKA_ADDRESS.matcher(request.kafkaAddress()).matches();

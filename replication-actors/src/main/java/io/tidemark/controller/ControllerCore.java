@@ -12,6 +12,7 @@ import io.tidemark.controller.ControllerInput.LogEndReported;
 import io.tidemark.controller.ControllerInput.Requested;
 import io.tidemark.controller.ControllerInput.Tick;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.version.Build;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -26,16 +27,26 @@ import java.util.function.Function;
  */
 public final class ControllerCore {
   private final ControllerSettings settings;
+  private final Build build;
   private final Function<MetadataImage, MovePlan> planner;
   private ActiveController active;
 
   public ControllerCore(ControllerSettings settings) {
-    this(settings, Planner::plan);
+    this(settings, Build.CURRENT);
+  }
+
+  /**
+   * @param build what this node runs
+   */
+  public ControllerCore(ControllerSettings settings, Build build) {
+    this(settings, build, Planner::plan);
   }
 
   /** Tests pass planners with mistakes. */
-  ControllerCore(ControllerSettings settings, Function<MetadataImage, MovePlan> planner) {
+  ControllerCore(
+      ControllerSettings settings, Build build, Function<MetadataImage, MovePlan> planner) {
     this.settings = settings;
+    this.build = build;
     this.planner = planner;
   }
 
@@ -48,7 +59,7 @@ public final class ControllerCore {
     ifActive(it -> it.runs(nowNanos));
     if (input instanceof Activated activated) {
       deactivate(effects);
-      active = new ActiveController(activated, settings, planner, nowNanos);
+      active = new ActiveController(activated, settings, planner, build, nowNanos);
     } else if (input instanceof Deactivated) {
       deactivate(effects);
     } else if (input instanceof Requested requested) {
@@ -61,6 +72,8 @@ public final class ControllerCore {
       ifActive(it -> it.tick(nowNanos, effects));
     } else if (input instanceof ControllerInput.Heal heal) {
       ifActive(it -> it.heal(heal, nowNanos, effects));
+    } else if (input instanceof ControllerInput.CheckLevel check) {
+      ifActive(it -> it.checkLevel(check, nowNanos, effects));
     } else if (input instanceof LogEndReported report) {
       ifActive(it -> it.reported(report));
     } else if (input instanceof ControlRecordAppended appended) {

@@ -52,6 +52,13 @@ public sealed interface ControllerInput {
       implements ControllerInput {}
 
   /**
+   * Time to look whether the feature level must be set or raised; expected every 250 ms.
+   *
+   * @param voters the latest ones, committed or not
+   */
+  record CheckLevel(List<Voter> voters) implements ControllerInput {}
+
+  /**
    * A replica's answer to {@link ControllerEffect.AskLogEnd}.
    *
    * @param brokerEpoch the incarnation that was asked

@@ -11,13 +11,19 @@ import java.util.Map;
  * @param maxPendingReplies maximum number of requests that wait for their records to be committed
  * @param leaderBalanceInterval how often leaderships return to the preferred leaders
  * @param topicDefaults settings for new topics that do not specify them, see {@link TopicConfig}
+ * @param raiseLevelAfter the feature level rises when all nodes have supported a higher one for
+ *     this long
  */
 public record ControllerSettings(
     Duration sessionTimeout,
     int maxPendingReplies,
     Duration leaderBalanceInterval,
     Map<String, String> topicDefaults,
-    HealingSettings healing) {
+    HealingSettings healing,
+    Duration raiseLevelAfter) {
+  /** Longer than any controller runs. */
+  public static final Duration NEVER = Duration.ofDays(36_500);
+
   public static final ControllerSettings DEFAULT =
       new ControllerSettings(Duration.ofSeconds(2), 10_000, Duration.ofSeconds(30), Map.of());
 
@@ -34,7 +40,7 @@ public record ControllerSettings(
     }
   }
 
-  /** With the default settings for healing. */
+  /** With the default settings for healing and for the feature level. */
   public ControllerSettings(
       Duration sessionTimeout,
       int maxPendingReplies,
@@ -45,6 +51,7 @@ public record ControllerSettings(
         maxPendingReplies,
         leaderBalanceInterval,
         topicDefaults,
-        HealingSettings.DEFAULT);
+        HealingSettings.DEFAULT,
+        NEVER);
   }
 }

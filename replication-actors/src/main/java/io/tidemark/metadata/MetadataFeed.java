@@ -7,6 +7,8 @@ import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.record.RecordBatches;
+import io.tidemark.version.Build;
+import io.tidemark.version.UnsupportedLevelException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,7 +29,11 @@ public final class MetadataFeed {
     return change(image, batches, limit).after();
   }
 
-  /** Like {@link #apply}, and also returns which partitions have changed. */
+  /**
+   * Like {@link #apply}, and also returns which partitions have changed.
+   *
+   * @throws UnsupportedLevelException at a feature level above this build's
+   */
   public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
     Set<PartitionId> partitions = new LinkedHashSet<>();
     MetadataImage next = image;
@@ -39,6 +45,7 @@ public final class MetadataFeed {
       for (Record record : batch.records()) {
         if (record.offset() >= next.nextOffset()) {
           MetadataRecord decoded = recordOf(batch, record);
+          checkLevel(decoded);
           partitions.addAll(touchedBy(decoded, next));
           next = next.apply(record.offset(), decoded);
         }
@@ -46,6 +53,15 @@ public final class MetadataFeed {
     }
 
     return new MetadataChange(image, next, partitions);
+  }
+
+  /** A level below this build's is no obstacle here, because a later record may raise it. */
+  private static void checkLevel(MetadataRecord record) {
+    if (record instanceof MetadataRecord.FeatureLevelSet set
+        && set.level().number() > Build.CURRENT.maxLevel()) {
+      throw new UnsupportedLevelException(
+          Build.CURRENT.misfit("the cluster", set.level()).orElseThrow());
+    }
   }
 
   private static List<PartitionId> touchedBy(MetadataRecord record, MetadataImage before) {

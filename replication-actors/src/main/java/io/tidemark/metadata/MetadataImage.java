@@ -49,6 +49,7 @@ import org.pcollections.TreePMap;
  * @param deletedTopics IDs of the last deleted topics, oldest first. A broker that was down deletes
  *     their logs when it returns
  * @param backups the state of backups and restores
+ * @param versions the feature level, and the builds of the brokers
  * @param nodes the modes of nodes, and other facts that outlast their registrations
  * @param settings those that were changed at run time
  */
@@ -65,6 +66,7 @@ public record MetadataImage(
     Acls acls,
     PSet<UUID> deletedTopics,
     Backups backups,
+    Versions versions,
     Nodes nodes,
     RuntimeSettings settings) {
   static final int MAX_DELETED_TOPICS = 10_000;
@@ -83,6 +85,7 @@ public record MetadataImage(
           Acls.NONE,
           OrderedPSet.empty(),
           Backups.NONE,
+          Versions.NONE,
           Nodes.NONE,
           RuntimeSettings.NONE);
 
@@ -101,10 +104,19 @@ public record MetadataImage(
     Draft draft = new Draft(this);
     if (record instanceof ClusterNamed r) {
       draft.clusterId = r.clusterId();
+    } else if (record instanceof MetadataRecord.FeatureLevelSet r) {
+      require(
+          r.level().number() > versions.level().number(),
+          "%s is not above %s",
+          r.level(),
+          versions.level());
+      draft.versions = versions.with(r.level());
     } else if (record instanceof BrokerSnapshot r) {
       draft.brokers = brokers.plus(r.brokerId(), restored(r));
+      draft.versions = versions.with(r.brokerId(), r.build());
     } else if (record instanceof BrokerRegistered r) {
       draft.brokers = brokers.plus(r.brokerId(), registered(offset, r));
+      draft.versions = versions.with(r.brokerId(), r.build());
       draft.clusterId = clusterId == null ? r.incarnation() : clusterId;
     } else if (record instanceof BrokerFenced r) {
       Broker fenced = broker(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
@@ -121,6 +133,7 @@ public record MetadataImage(
       require(partitionsOn(r.brokerId()).isEmpty(), "broker %d has replicas", r.brokerId());
       draft.brokers = brokers.minus(broker(r.brokerId(), r.brokerEpoch()).id());
       draft.assignments = assignments.minus(r.brokerId());
+      draft.versions = versions.without(r.brokerId());
       draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
       draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
     } else if (record instanceof MetadataRecord.NodeChanged r) {
@@ -291,6 +304,7 @@ public record MetadataImage(
     private Acls acls;
     private PSet<UUID> deletedTopics;
     private Backups backups;
+    private Versions versions;
     private Nodes nodes;
     private RuntimeSettings settings;
 
@@ -306,6 +320,7 @@ public record MetadataImage(
       acls = image.acls;
       deletedTopics = image.deletedTopics;
       backups = image.backups;
+      versions = image.versions;
       nodes = image.nodes;
       settings = image.settings;
     }
@@ -382,6 +397,7 @@ public record MetadataImage(
           acls,
           deletedTopics,
           backups,
+          versions,
           nodes,
           settings);
     }

@@ -50,6 +50,7 @@ public final class MetadataRecordCodec {
         value = MetadataRecord.BrokerUnregistered.class,
         name = "broker-unregistered"),
     @JsonSubTypes.Type(value = MetadataRecord.BrokerSnapshot.class, name = "broker-snapshot"),
+    @JsonSubTypes.Type(value = MetadataRecord.FeatureLevelSet.class, name = "feature-level-set"),
     @JsonSubTypes.Type(value = MetadataRecord.ClusterNamed.class, name = "cluster-named"),
     @JsonSubTypes.Type(value = MetadataRecord.TopicCreated.class, name = "topic-created"),
     @JsonSubTypes.Type(value = MetadataRecord.TopicConfigured.class, name = "topic-configured"),

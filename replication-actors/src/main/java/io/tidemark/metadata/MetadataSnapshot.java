@@ -6,6 +6,7 @@ import io.tidemark.protocol.MetadataRecord.ClusterNamed;
 import io.tidemark.protocol.MetadataRecord.PartitionChanged;
 import io.tidemark.protocol.MetadataRecord.ProducerIdsGiven;
 import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import io.tidemark.version.Build;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +20,14 @@ public final class MetadataSnapshot {
 
   public static ByteBuffer of(MetadataImage image) {
     List<MetadataRecord> records = new ArrayList<>();
+    if (image.versions().level().number() > 0) {
+      records.add(new MetadataRecord.FeatureLevelSet(image.versions().level()));
+    }
     if (image.clusterId() != null) {
       records.add(new ClusterNamed(image.clusterId()));
     }
     for (Broker broker : image.brokers().values()) {
+      Build build = image.versions().of(broker.id());
       records.add(
           new BrokerSnapshot(
               broker.id(),
@@ -39,7 +44,10 @@ public final class MetadataSnapshot {
               broker.expired(),
               broker.kafkaAddress(),
               broker.clientPort(),
-              broker.revoked()));
+              broker.revoked(),
+              build.version(),
+              build.minLevel(),
+              build.maxLevel()));
     }
     for (Topic topic : image.topicsByName().values()) {
       records.add(new TopicCreated(topic.name(), topic.id(), topic.configs(), topic.defaults()));

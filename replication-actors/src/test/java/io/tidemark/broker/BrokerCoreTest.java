@@ -17,6 +17,7 @@ import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.version.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,17 @@ class BrokerCoreTest {
     for (; now < ms * MS; now += BrokerCore.TICK_NANOS) {
       give(new BrokerInput.TimePassed());
     }
+  }
+
+  @Test
+  void a_request_of_a_new_level_is_refused_here_while_an_older_node_may_be_the_controller() {
+    apply(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)));
+
+    give(new BrokerInput.Requested(7, ControllerRequest.AlterSettings.pauseMoves(true)));
+
+    assertEquals(List.of(), asked(ControllerRequest.AlterSettings.class));
+    assertEquals(
+        ErrorCode.UNSUPPORTED_VERSION, ((BrokerEffect.Answer) effects.get(0)).response().error());
   }
 
   @Test

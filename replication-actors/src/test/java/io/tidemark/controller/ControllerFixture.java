@@ -35,6 +35,8 @@ import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.VoterChange;
+import io.tidemark.version.Build;
+import io.tidemark.version.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,7 +59,7 @@ public final class ControllerFixture {
   final ControllerCore core;
   Function<MetadataImage, MovePlan> planner = Planner::plan;
   private long topics;
-  public MetadataImage image = MetadataImage.EMPTY.apply(0, new LeaderStarted(1, 1));
+  public MetadataImage image;
   long now = 100 * SECOND;
   private long ranAt = now;
   private final Map<Integer, Long> epochs = new HashMap<>();
@@ -79,7 +81,20 @@ public final class ControllerFixture {
   }
 
   ControllerFixture(ControllerSettings settings) {
-    core = new ControllerCore(settings, it -> planner.apply(it));
+    this(settings, Build.CURRENT, Build.CURRENT.maxLevel());
+  }
+
+  /**
+   * @param level of the cluster; 0 for a new one
+   */
+  ControllerFixture(ControllerSettings settings, Build own, int level) {
+    image =
+        MetadataImage.EMPTY.apply(
+            0,
+            level == 0
+                ? new LeaderStarted(1, 1)
+                : new MetadataRecord.FeatureLevelSet(FeatureLevel.of(level)));
+    core = new ControllerCore(settings, own, it -> planner.apply(it));
     send(new Activated(1, image, image.nextOffset()));
   }
 

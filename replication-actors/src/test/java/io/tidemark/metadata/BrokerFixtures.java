@@ -3,6 +3,7 @@ package io.tidemark.metadata;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.version.Build;
 import java.util.List;
 import java.util.UUID;
 
@@ -66,7 +67,10 @@ public final class BrokerFixtures {
         "",
         0,
         false,
-        Long.MAX_VALUE);
+        Long.MAX_VALUE,
+        Build.CURRENT.version(),
+        Build.CURRENT.minLevel(),
+        Build.CURRENT.maxLevel());
   }
 
   public static BrokerRegistered registered(
@@ -82,6 +86,14 @@ public final class BrokerFixtures {
   }
 
   public static RegisterBroker withoutStorage(RegisterBroker r) {
+    return changed(r, true, r.build());
+  }
+
+  public static RegisterBroker running(Build build, RegisterBroker r) {
+    return changed(r, r.withoutStorage(), build);
+  }
+
+  private static RegisterBroker changed(RegisterBroker r, boolean withoutStorage, Build build) {
     return new RegisterBroker(
         r.brokerId(),
         r.incarnation(),
@@ -95,7 +107,10 @@ public final class BrokerFixtures {
         r.lost(),
         "",
         0,
-        true,
-        r.metadataOffset());
+        withoutStorage,
+        r.metadataOffset(),
+        build.version(),
+        build.minLevel(),
+        build.maxLevel());
   }
 }

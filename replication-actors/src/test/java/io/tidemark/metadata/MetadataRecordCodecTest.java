@@ -23,6 +23,7 @@ import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.RestoreState;
 import io.tidemark.protocol.SettingsOwner;
+import io.tidemark.version.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -62,7 +63,11 @@ class MetadataRecordCodecTest {
               true,
               "k:9092",
               7002,
-              true),
+              true,
+              "1.2.3",
+              1,
+              2),
+          new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)),
           new MetadataRecord.LeaseRevoked(2, 9),
           new MetadataRecord.AclCreated(RULE),
           new MetadataRecord.AclDeleted(RULE),

@@ -36,6 +36,7 @@ public final class SimMetadata {
         && loaded.partitions().equals(image.partitions())
         && loaded.backups().equals(image.backups())
         && loaded.nodes().equals(image.nodes())
+        && loaded.versions().equals(image.versions())
         && loaded.nextProducerId() == image.nextProducerId();
   }
 

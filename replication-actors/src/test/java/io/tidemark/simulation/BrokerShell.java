@@ -5,6 +5,7 @@ import static io.tidemark.simulation.Simulation.MS;
 import io.tidemark.broker.BrokerCore;
 import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.BrokerInput;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
@@ -81,17 +82,19 @@ final class BrokerShell {
         sim.rules.broker(
             new BrokerCore.Setup(
                 sim.faults.operations.withMode(
-                    BrokerFixtures.registration(
-                        node.id,
-                        sim.random.uuid(),
-                        node.directory(),
-                        null,
-                        ClusterTopology.address(node.id),
-                        0,
-                        "rack" + node.id % 2,
-                        1 << 20,
-                        clean,
-                        lost)),
+                    BrokerFixtures.running(
+                        node.build,
+                        BrokerFixtures.registration(
+                            node.id,
+                            sim.random.uuid(),
+                            node.directory(),
+                            null,
+                            ClusterTopology.address(node.id),
+                            0,
+                            "rack" + node.id % 2,
+                            1 << 20,
+                            clean,
+                            lost))),
                 node.stored(),
                 node.quarantined(),
                 sim.shape.voters(),
@@ -269,6 +272,9 @@ final class BrokerShell {
       repairs.supply(supply);
     } else if (effect instanceof BrokerEffect.Left) {
       node.after(1, Kind.LOCAL, "the broker has left", () -> sim.faults.left(node));
+    } else if (effect instanceof BrokerEffect.Refused it
+        && it.error() == ErrorCode.UNSUPPORTED_VERSION) {
+      sim.upgrades.end(node, "old-node-refused");
     } else if (effect instanceof BrokerEffect.Report report) {
       if (sim.trace.isLive()) {
         sim.trace.note(report.message());

@@ -136,7 +136,10 @@ record ClusterTopology(
                 Duration.ofMillis(600),
                 Duration.ofMillis(300),
                 Duration.ofMillis(100),
-                Duration.ZERO)));
+                Duration.ZERO),
+            profile == Profile.UPGRADES && random.happens(0.3)
+                ? Duration.ofMillis(500)
+                : ControllerSettings.NEVER));
   }
 
   /** The quorum's fetches are large, so that a member can keep up with the records of leases. */

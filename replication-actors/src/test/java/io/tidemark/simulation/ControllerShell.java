@@ -41,7 +41,7 @@ final class ControllerShell {
     this.sim = node.sim;
     this.activation = new ControllerActivation(node.id);
     this.ranAt = node.clock();
-    this.core = new ControllerCore(sim.shape.controller());
+    this.core = new ControllerCore(sim.shape.controller(), node.build);
   }
 
   boolean isActive() {
@@ -90,6 +90,9 @@ final class ControllerShell {
 
   private void heal() {
     QuorumCore member = quorum.core();
+    if (sim.profile == Profile.UPGRADES) {
+      control(new ControllerInput.CheckLevel(member.voters()));
+    }
     if (sim.profile == Profile.OPERATIONS && member.isLeader()) {
       quorum.greetAbsent();
       control(new ControllerInput.Heal(member.voters(), member.describe(node.clock()), List.of()));

@@ -81,6 +81,8 @@ final class ExpectedCoverage {
       names.addAll(List.of(JOURNAL.split(" ")));
     } else if (profile.hasMachines()) {
       names.addAll(List.of(MACHINES.split(" ")));
+    } else if (profile == Profile.UPGRADES) {
+      names.addAll(Upgrades.COVERAGE);
     } else if (profile == Profile.OPERATIONS) {
       names.addAll(OperationFaults.COVERAGE);
     } else if (profile == Profile.BACKUP) {

@@ -292,7 +292,7 @@ final class Faults {
           request,
           () -> {
             if (node.quorum() != null && node.quorum().isActive()) {
-              node.quorum().asked(request, answer -> {});
+              node.quorum().asked(BrokerFixtures.running(node.build, request), answer -> {});
             }
           });
     }

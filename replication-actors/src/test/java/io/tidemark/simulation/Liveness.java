@@ -66,6 +66,9 @@ final class Liveness {
         return producer + " has not written all";
       }
     }
+    if (sim.profile == Profile.UPGRADES) {
+      return sim.upgrades.missing();
+    }
     if (sim.profile == Profile.OPERATIONS) {
       return sim.faults.operations.missing();
     }

@@ -90,6 +90,8 @@ enum Mutant {
   RECOVERY_WITHOUT_LEAP(HealingMutants.RecoveryWithoutLeap::new, Profile.OPERATIONS),
   RECOVERY_TRUSTS_ISR(HealingMutants.RecoveryTrustsIsr::new, Profile.OPERATIONS),
   UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new),
+  RECORD_BEFORE_LEVEL(UpgradeMutants.RecordBeforeLevel::new, Profile.UPGRADES),
+  NODE_LEVELS_IGNORED(UpgradeMutants.NodeLevelsIgnored::new, Profile.UPGRADES),
   LATE_REGISTRATION_ACCEPTED(FailoverMutants.LateRegistration::new, Profile.LINKS),
   LATE_REVOCATION_ACCEPTED(FailoverMutants.LateRevocation::new, Profile.LINKS),
   CONTROLLER_COUNTS_OWN_PAUSE(FailoverMutants.OwnPauseCounts::new, Profile.LINKS),

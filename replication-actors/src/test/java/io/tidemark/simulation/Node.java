@@ -8,6 +8,7 @@ import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.simulation.Scheduler.Kind;
+import io.tidemark.version.Build;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -54,6 +55,10 @@ final class Node {
   boolean hasJoined;
 
   boolean isDead;
+
+  /** What its process runs. */
+  Build build;
+
   long generation;
 
   /** Whether its disk went back in time, and still has the old directory ID. */
@@ -284,9 +289,11 @@ final class Node {
     }
     logs.values().forEach(SimulatedLog::flush);
     metadata.flush();
+    build = sim.upgrades.installedOn(this);
     incarnation++;
     quorum = new QuorumShell(this);
     broker = new BrokerShell(this, !unclean, sim.rules.missing(this));
+    sim.upgrades.started(this);
     quorum.start();
     broker.start();
   }

@@ -32,6 +32,8 @@ enum Profile {
   SCRIPTED_MACHINES(0, 0, 0, 0, 0, 0, false, false),
   /** The hostile world, with a controller that heals, and with nodes that come and go. */
   OPERATIONS(7_000, 22, 0.005, 0.02, 0.005, 5, true, true),
+  /** The hostile world, in which an operator deploys two builds and raises the feature level. */
+  UPGRADES(3_000, 10, 0.005, 0.02, 0.005, 5, true, true),
   /** The default settings, and one sick disk or pause that {@link SickDisk} brings and judges. */
   DISKS(0, 0, 0, 0, 0, 0, false, false),
   /** Three nodes with coordinators, without faults and clients: a test says what happens. */

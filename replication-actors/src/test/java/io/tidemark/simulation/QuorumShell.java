@@ -302,8 +302,12 @@ final class QuorumShell {
   }
 
   private void applyUpTo(long offset) {
-    if (offset > image.nextOffset()) {
-      image = sim.invariants.imageAt(this, offset);
+    if (offset <= image.nextOffset()) {
+      return;
+    }
+    MetadataImage newer = sim.invariants.imageAt(this, offset);
+    if (sim.upgrades.mayApply(node, newer)) {
+      image = newer;
       sim.rules.applied(core, image.nextOffset());
       node.broker().imageChanged(image);
     }

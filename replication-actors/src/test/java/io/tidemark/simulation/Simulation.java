@@ -37,6 +37,7 @@ final class Simulation {
   final Invariants invariants;
   final Faults faults;
   final Clients clients;
+  final Upgrades upgrades;
   private final List<Node> nodes = new ArrayList<>();
   private final long seed;
   long now;
@@ -101,6 +102,7 @@ final class Simulation {
       nodes.add(new Node(id, this));
     }
     this.clients = new Clients(this, new SeededRandom(seeds.next()));
+    this.upgrades = new Upgrades(this, new SeededRandom(SeededRandom.mix(~seed)));
   }
 
   List<Node> nodes() {
@@ -178,6 +180,9 @@ final class Simulation {
       restored.restoreInto(this);
     }
     clients.start();
+    if (profile == Profile.UPGRADES) {
+      upgrades.operate();
+    }
     if (profile == Profile.LINKS) {
       links.strikeAny(new SeededRandom(seed));
     }

@@ -43,16 +43,23 @@ class SimulationTest {
 
   @Test
   void nodes_that_come_and_go_violate_nothing() {
+    isWellAndCovers(Profile.OPERATIONS, OperationFaults.COVERAGE);
+  }
+
+  @Test
+  void nodes_of_two_levels_violate_nothing() {
+    isWellAndCovers(Profile.UPGRADES, Upgrades.COVERAGE);
+  }
+
+  private static void isWellAndCovers(Profile profile, List<String> counters) {
     Coverage coverage = new Coverage();
-    coverage.expect(OperationFaults.COVERAGE);
+    coverage.expect(counters);
     for (long seed = 1;
         seed <= 15 || seed <= 200 && coverage.counts().values().stream().anyMatch(it -> it == 0);
         seed++) {
-      isWell(run(seed, Profile.OPERATIONS, Mutant.NONE, coverage));
+      isWell(run(seed, profile, Mutant.NONE, coverage));
     }
-
-    OperationFaults.COVERAGE.forEach(
-        it -> assertTrue(coverage.counts().get(it) > 0, "never came: " + it));
+    counters.forEach(it -> assertTrue(coverage.counts().get(it) > 0, "never came: " + it));
   }
 
   @TestFactory
@@ -208,6 +215,8 @@ class SimulationTest {
    */
   private static final Map<Mutant, Long> TRY_FIRST =
       Map.ofEntries(
+          Map.entry(Mutant.RECORD_BEFORE_LEVEL, 2L),
+          Map.entry(Mutant.NODE_LEVELS_IGNORED, 4L),
           Map.entry(Mutant.GENERATION_IGNORED, 15L),
           Map.entry(Mutant.OBJECT_EPOCH_IGNORED, 30L),
           Map.entry(Mutant.OBJECT_DELETED_BEFORE_START, 2L),

@@ -142,6 +142,32 @@ class AuthenticationTest {
     assertRefused(with(""), Port.LIVENESS, with(SECRET));
   }
 
+  private static Credentials speaking(int lowest, int highest, Credentials own) {
+    return new Credentials(
+        NODE, own.settings(), own.certificates(), new ProtocolVersions(lowest, highest));
+  }
+
+  @Test
+  void older_and_newer_callers_agree_on_the_highest_common_version() throws IOException {
+    for (Credentials own : List.of(with(""), with(SECRET), node)) {
+      assertEquals(NODE, greet(speaking(1, 3, own), Port.DATA, speaking(2, 5, own)));
+      assertEquals(3, connection.version());
+      assertEquals(NODE, greet(speaking(2, 7, own), Port.DATA, speaking(1, 4, own)));
+      assertEquals(4, connection.version());
+    }
+  }
+
+  @Test
+  void a_caller_without_a_common_version_learns_which_side_to_upgrade() throws IOException {
+    Credentials older = speaking(1, 2, with(""));
+    Credentials newer = speaking(3, 4, with(""));
+
+    assertEquals(
+        "closed: the other side speaks versions 3 to 4 of the protocol, and this side versions 1 to 2; upgrade Tidemark on this side",
+        greet(older, Port.CLIENT, newer));
+    assertTrue(greet(newer, Port.CLIENT, older).endsWith("upgrade Tidemark on the other side"));
+  }
+
   @Test
   void a_listener_must_prove_itself_too() throws IOException {
     assertRefused(with(SECRET), Port.DATA, with(""));

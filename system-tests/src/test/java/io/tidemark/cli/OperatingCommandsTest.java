@@ -80,6 +80,7 @@ class OperatingCommandsTest {
         "OK",
         "OK",
         "tidemark_ready 1");
+    run("Upgrade", 0, "Feature level ", "is at feature level");
     run("The network is cut", 0, "as node 3 saw them");
     run("A follower is slow", 0, "\"lag\":0");
     run("A clock is wrong", 0, "UTC");

@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       NodeCommand.class,
       StatusCommand.class,
+      RaiseLevelCommand.class,
       HistoryCommand.class,
       BackupCommand.class,
       RestoreCommand.class,

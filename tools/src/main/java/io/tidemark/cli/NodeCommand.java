@@ -12,6 +12,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.journal.directory.DirectoryIdentity;
 import io.tidemark.management.watch.NodeReporter;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -105,11 +106,15 @@ final class NodeCommand implements Callable<Integer> {
   private long parent;
 
   @Override
-  public Integer call() throws InterruptedException, ExecutionException {
+  public Integer call() throws InterruptedException, ExecutionException, IOException {
     Config settings = settings();
     checkPortIsFree("--port", port);
     if (http != 0) {
       checkPortIsFree("--http", http);
+    }
+    if (dir != null && Files.exists(dir.resolve(DirectoryIdentity.META))) {
+      // Now, because an extension may start the node and hide this error behind one of its own.
+      DirectoryIdentity.read(dir.toAbsolutePath());
     }
     endWithParent();
     while (runOnce(settings)) {

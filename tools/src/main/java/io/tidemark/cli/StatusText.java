@@ -34,8 +34,10 @@ final class StatusText {
         status.nodes().stream()
             .mapToInt(it -> String.valueOf(it.id()).length())
             .reduce(5, Math::max);
-    String row = "%-" + width + "s %-12s %-11s %6s %14s %11s  %s";
-    lines.add(row.formatted("node", "state", "quorum", "leads", "in sync", "free disk", "address"));
+    String row = "%-" + width + "s %-12s %-11s %6s %14s %11s  %-14s  %s";
+    lines.add(
+        row.formatted(
+            "node", "state", "quorum", "leads", "in sync", "free disk", "version", "address"));
     for (Status.Node node : status.nodes()) {
       String vote = node.voter() ? "voter" : "-";
       lines.add(
@@ -46,8 +48,11 @@ final class StatusText {
               node.leaders(),
               node.inSync() + " of " + node.replicas(),
               free(node.disk()),
+              node.version(),
               node.address() + modeOf(node)));
     }
+    lines.add("");
+    lines.add(levelOf(status));
     lines.add("");
     for (MachineSummary it : status.machines()) {
       lines.add(
@@ -93,6 +98,17 @@ final class StatusText {
         ? "No backup has completed yet; backups have been on for " + age
         : "Last complete backup: %s, %s ago"
             .formatted(TIME.format(Instant.ofEpochMilli(it.lastCompleteMs())), age);
+  }
+
+  private static String levelOf(Status status) {
+    String level = "Feature level " + status.featureLevel();
+    if (status.commonLevel() > status.featureLevel()) {
+      return "%s. All nodes support level %d: run 'tidemark raise-level' when you need no roll-back"
+          .formatted(level, status.commonLevel());
+    }
+    return status.nodes().stream().anyMatch(it -> it.maxLevel() > status.featureLevel())
+        ? level + ". Only some nodes support a higher one"
+        : level;
   }
 
   private static String modeOf(Status.Node node) {

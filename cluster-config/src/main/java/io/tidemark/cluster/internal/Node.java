@@ -13,12 +13,14 @@ import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
 import io.tidemark.broker.AclAuthorizer;
 import io.tidemark.broker.BrokerApi;
+import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.actor.BrokerNode;
 import io.tidemark.broker.actor.LocalBroker;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.channel.Proxies;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.StorageException;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
@@ -29,6 +31,7 @@ import io.tidemark.quorum.QuorumMember;
 import io.tidemark.security.RequestCount;
 import io.tidemark.security.RequestGate;
 import io.tidemark.security.SecuritySettings;
+import io.tidemark.version.Build;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -63,6 +66,7 @@ public final class Node implements Extension {
   private final TidemarkSettings settings;
   private final Storage storage;
   private final DiskReports disk;
+  private final NodeDirectory directory;
   private final UUID incarnation;
   private final String address;
   private final KnownMetadata view;
@@ -77,6 +81,7 @@ public final class Node implements Extension {
   private final NodeJournal journal;
   private final FailoverLog failovers = new FailoverLog();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
+  private final CompletableFuture<Void> misfit = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
   private final AtomicBoolean startAccepted = new AtomicBoolean();
@@ -113,6 +118,7 @@ public final class Node implements Extension {
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
     this.storage = Storage.get(system);
     this.disk = new DiskReports(settings, storage);
+    this.directory = new NodeDirectory(system, storage.directory());
     List<PartitionId> lost = LostReplicas.in(storage, settings.brokerId());
     UniqueAddress unique = Cluster.get(system).selfMember().uniqueAddress();
     this.incarnation = new UUID(UUID.randomUUID().getMostSignificantBits(), unique.longUid());
@@ -133,7 +139,9 @@ public final class Node implements Extension {
     this.actor =
         system.systemActorOf(
             NodeActor.create(
-                BrokerNode.create(brokerSetup(lost)), it -> replicas.start(address, it)),
+                BrokerNode.create(brokerSetup(lost)),
+                it -> replicas.start(address, directory, it),
+                this::doesNotFit),
             "tidemark",
             OWN_THREADS);
     this.client = TidemarkClient.connectByRemoting(system, List.of(address));
@@ -292,7 +300,12 @@ public final class Node implements Extension {
     actor.tell(new NodeActor.CreateQuorum());
   }
 
-  /** Completes when the directory has the data of another cluster. */
+  /** Completes when this build does not support the cluster's feature level. */
+  public CompletionStage<Void> misfit() {
+    return misfit;
+  }
+
+  /** Completes when the directory has the data of another cluster, and before {@link #misfit}. */
   public CompletionStage<String> refused() {
     return refusal;
   }
@@ -346,7 +359,10 @@ public final class Node implements Extension {
             clientPorts.kafkaAddress(),
             clientPorts.port(),
             !settings.hasStorage(),
-            0);
+            0,
+            Build.CURRENT.version(),
+            Build.CURRENT.minLevel(),
+            Build.CURRENT.maxLevel());
     return new BrokerNode.Setup(
         registration,
         replicas::tell,
@@ -365,7 +381,27 @@ public final class Node implements Extension {
         settings.groups(),
         replicas.peers(),
         gate,
-        reason -> refusal.completeAsync(() -> reason, system.executionContext()));
+        this::wasRefused);
+  }
+
+  private void wasRefused(BrokerEffect.Refused refused) {
+    if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
+      doesNotFit(refused.reason());
+    } else {
+      refusal.completeAsync(refused::reason, system.executionContext());
+    }
+  }
+
+  /** The application gets the reason before the end of the actor system hides it. */
+  private void doesNotFit(String reason) {
+    system
+        .executionContext()
+        .execute(
+            () -> {
+              ready.completeExceptionally(new IllegalStateException(reason));
+              refusal.complete(reason);
+              misfit.complete(null);
+            });
   }
 
   private void imageChanged(MetadataImage newer) {
@@ -381,6 +417,9 @@ public final class Node implements Extension {
           .dispatchers()
           .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
           .execute(() -> acceptStart(newer.clusterId()));
+    }
+    if (view.isRegistered(newer)) {
+      directory.record(newer.versions().level());
     }
     liveness.watch(view.peersIn(newer));
     // Null while the constructor runs.

@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.AbstractBehavior;
@@ -11,10 +12,12 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.broker.actor.BrokerNode;
 import io.tidemark.controller.actor.ControllerReplica;
+import io.tidemark.version.UnsupportedLevelException;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The parent of a node's Tidemark actors: its broker, and its member of the controller quorum. */
@@ -42,6 +45,7 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
   private final TimerScheduler<Command> timers;
   private final Behavior<ReplicaMessage> controllerBehavior;
   private final ActorRef<BrokerMessage> broker;
+  private final Consumer<String> misfit;
   private ActorRef<ReplicaMessage> controller;
   private Duration restart = FIRST_RESTART;
   private long startedAt;
@@ -50,20 +54,27 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       Behavior<BrokerMessage> broker,
-      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
+      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller,
+      Consumer<String> misfit) {
     super(context);
     this.timers = timers;
+    this.misfit = misfit;
     this.broker = context.spawn(broker, "broker", DispatcherSelector.sameAsParent());
     this.controllerBehavior = controller.apply(this.broker);
     startController();
   }
 
+  /**
+   * @param misfit gets the reason when the metadata has a feature level above this build's
+   */
   static Behavior<Command> create(
       Behavior<BrokerMessage> broker,
-      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
+      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller,
+      Consumer<String> misfit) {
     return Behaviors.setup(
         context ->
-            Behaviors.withTimers(timers -> new NodeActor(context, timers, broker, controller)));
+            Behaviors.withTimers(
+                timers -> new NodeActor(context, timers, broker, controller, misfit)));
   }
 
   private void startController() {
@@ -119,6 +130,11 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
    * Its log is damaged, and may be readable later. The member itself retries after other failures.
    */
   private Behavior<Command> onControllerTerminated(Terminated terminated) {
+    if (terminated instanceof ChildFailed failed
+        && failed.getCause() instanceof UnsupportedLevelException level) {
+      misfit.accept(level.getMessage());
+      return this;
+    }
     boolean ranLong = System.nanoTime() - startedAt > LAST_RESTART.toNanos();
     Duration doubled = restart.multipliedBy(2);
     Duration next = doubled.compareTo(LAST_RESTART) > 0 ? LAST_RESTART : doubled;

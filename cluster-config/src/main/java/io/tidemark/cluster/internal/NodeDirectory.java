@@ -5,19 +5,23 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.tidemark.controller.actor.MemberDirectory;
 import io.tidemark.journal.directory.StorageDirectory;
+import io.tidemark.version.FeatureLevel;
 import java.io.IOException;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes the identity of the node's directory when its quorum member asks for it. */
+/**
+ * Changes the identity of the node's directory when its quorum member or the metadata asks for it.
+ */
 final class NodeDirectory implements MemberDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
 
   private final ActorSystem<?> system;
   private final StorageDirectory directory;
   private final AtomicBoolean writing = new AtomicBoolean();
+  private final AtomicBoolean writingLevel = new AtomicBoolean();
   private volatile long generation;
 
   NodeDirectory(ActorSystem<?> system, StorageDirectory directory) {
@@ -39,6 +43,7 @@ final class NodeDirectory implements MemberDirectory {
   @Override
   public void adopt(long newer) {
     alone(
+        writing,
         () -> {
           try {
             directory.recordGeneration(newer);
@@ -57,6 +62,7 @@ final class NodeDirectory implements MemberDirectory {
   @Override
   public void renew(long newer, String reason) {
     alone(
+        writing,
         () -> {
           LOG.warn(
               "The directory {} {}. It gets a new ID and counts as empty, but keeps its logs. The node ends its actor system; when it starts again, it catches up by itself",
@@ -72,9 +78,28 @@ final class NodeDirectory implements MemberDirectory {
         });
   }
 
+  /** Stores a higher level. Call it for each new image, which repeats a write that has failed. */
+  void record(FeatureLevel level) {
+    if (level.number() > directory.identity().level().number()) {
+      alone(
+          writingLevel,
+          () -> {
+            try {
+              directory.recordLevel(level);
+            } catch (IOException e) {
+              LOG.warn(
+                  "Cannot write the feature level to {}; the node tries again: {}",
+                  directory.path(),
+                  e.toString());
+            }
+            writingLevel.set(false);
+          });
+    }
+  }
+
   /** Skips the write while another one runs. The message that caused it comes again. */
-  private void alone(Runnable write) {
-    if (writing.compareAndSet(false, true)) {
+  private void alone(AtomicBoolean running, Runnable write) {
+    if (running.compareAndSet(false, true)) {
       system
           .dispatchers()
           .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))

@@ -138,7 +138,8 @@ final class NodeReplicas {
   }
 
   /** Starts sharding, and returns the behavior of this node's member of the quorum. */
-  Behavior<ReplicaMessage> start(String address, ActorRef<BrokerMessage> broker) {
+  Behavior<ReplicaMessage> start(
+      String address, NodeDirectory directory, ActorRef<BrokerMessage> broker) {
     BackupStores stores =
         new BackupStores(
             settings.archive() == null ? "" : settings.archive().url(), system.settings().config());
@@ -168,7 +169,7 @@ final class NodeReplicas {
             settings.quorum(),
             settings.controller(),
             place(QUORUM_JOURNAL),
-            new NodeDirectory(system, storage.directory()),
+            directory,
             broker,
             (voters, image) -> view.votersChanged(voters, image, directoryId),
             controller -> BackupActor.create(backups, controller)));

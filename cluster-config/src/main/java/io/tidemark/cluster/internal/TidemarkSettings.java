@@ -143,7 +143,8 @@ public record TidemarkSettings(
                     Duration.ofSeconds(1),
                     Duration.ofHours(1))),
             topicDefaults(read, frame),
-            healing(read)),
+            healing(read),
+            raiseLevelAfter(read)),
         replication(read, frame),
         GroupSettings.DEFAULT.withOffsetsRetention(
             read.millis(
@@ -204,8 +205,15 @@ public record TidemarkSettings(
                     FIRST_RANDOM_ID + Math.floorMod(systemUid, FIRST_RANDOM_ID))));
   }
 
+  private static Duration raiseLevelAfter(SettingsReader read) {
+    String path = "tidemark.controller.raise-level-after";
+    return read.text(path).equals("off")
+        ? ControllerSettings.NEVER
+        : Duration.ofMillis(read.millis(path, Duration.ZERO, ControllerSettings.NEVER));
+  }
+
   private static HealingSettings healing(SettingsReader read) {
-    Duration never = Duration.ofDays(36_500);
+    Duration never = ControllerSettings.NEVER;
     return new HealingSettings(
         Duration.ofMillis(read.millis("tidemark.healing.heal-after", Duration.ofSeconds(1), never)),
         Duration.ofMillis(read.millis("tidemark.healing.balance-after", Duration.ZERO, never)),

@@ -159,6 +159,7 @@ public final class DashboardRoutes {
       case "DELETE nodes" -> Repairs.control(apiRequest, ControllerRequest.UnregisterBroker::new);
       case "PUT drain" -> Repairs.control(apiRequest, ControllerRequest.DrainBroker::new);
       case "DELETE drain" -> Repairs.control(apiRequest, ControllerRequest.ActivateBroker::new);
+      case "PUT level" -> Repairs.raiseLevel(apiRequest);
       case "PUT pause" ->
           Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));
       case "DELETE pause" ->

@@ -22,6 +22,16 @@ final class Repairs {
 
   static CompletionStage<Map<String, Boolean>> send(
       ApiRequest apiRequest, ControllerRequest request) {
+    return ask(apiRequest, request).thenApply(response -> Map.of("done", true));
+  }
+
+  static CompletionStage<Map<String, Integer>> raiseLevel(ApiRequest apiRequest) {
+    return ask(apiRequest, new ControllerRequest.RaiseLevel())
+        .thenApply(it -> Map.of("level", ((ControllerResponse.LevelRaised) it).level()));
+  }
+
+  private static CompletionStage<ControllerResponse> ask(
+      ApiRequest apiRequest, ControllerRequest request) {
     apiRequest.require(request.access());
     CompletableFuture<ControllerResponse> answer = new CompletableFuture<>();
     apiRequest.node().broker().control(apiRequest.caller(), request, answer::complete);
@@ -30,7 +40,7 @@ final class Repairs {
           if (response instanceof ControllerResponse.Failed failed) {
             throw new HttpException(StatusCodes.CONFLICT, failed.message());
           }
-          return Map.of("done", true);
+          return response;
         });
   }
 

@@ -13,6 +13,8 @@ import java.util.List;
  * @param healthy whether all is in sync, and no problem needs attention
  * @param reportedBy the node whose view this is
  * @param records the sum of all high watermarks in the application's topics
+ * @param featureLevel 0 in the first moments of a new cluster
+ * @param commonLevel the highest feature level that all nodes support
  * @param events newest first
  * @param backup null while backups are off
  */
@@ -23,6 +25,8 @@ public record Status(
     int reportedBy,
     ClusterHealth counts,
     long records,
+    int featureLevel,
+    int commonLevel,
     List<Node> nodes,
     List<Event> events,
     LastBackup backup,
@@ -36,11 +40,14 @@ public record Status(
 
   /**
    * @param inSync how many of its replicas are in sync, leaders included
+   * @param maxLevel the highest feature level that its version supports
    * @param disk null when the node does not answer
    */
   public record Node(
       int id,
       String address,
+      String version,
+      int maxLevel,
       ClusterView.State state,
       NodeState.Mode mode,
       boolean controller,
@@ -70,6 +77,8 @@ public record Status(
         view.self(),
         counts,
         records,
+        view.image().versions().level().number(),
+        view.image().versions().commonLevel(),
         view.image().brokers().values().stream().map(it -> nodeOf(view, it)).toList(),
         history.events(view, failovers),
         lastBackupOf(view),
@@ -90,6 +99,8 @@ public record Status(
     return new Node(
         id,
         broker.address(),
+        view.image().versions().of(id).version(),
+        view.image().versions().of(id).maxLevel(),
         view.stateOf(broker),
         view.image().nodes().of(id).mode(),
         view.controller() == id,

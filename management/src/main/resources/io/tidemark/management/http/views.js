@@ -10,11 +10,11 @@ function showHeadline(tone, summary, detail) {
   document.title = `${summary} · Tidemark`;
 }
 
-function showStatus({healthy, summary, problems, reportedBy, counts, nodes, events, failovers, machines}) {
+function showStatus({healthy, summary, problems, reportedBy, featureLevel, counts, nodes, events, failovers, machines}) {
   const worst = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
   showHeadline(healthy ? 'GOOD' : worst, summary,
     `${number(counts.offline)} offline · ${number(counts.underMinIsr)} under min ISR · ${number(counts.underReplicated)} under-replicated`);
-  show('source', `Live from node ${reportedBy} · ${time(Date.now())}`);
+  show('source', `Live from node ${reportedBy} · feature level ${featureLevel} · ${time(Date.now())}`);
   show('problems', problems.map(it =>
     el('li', pill(it.severity, it.severity), el('div', el('b', it.text), el('p.muted', it.advice)))));
   show('nodes', nodes.map(nodeCard));
@@ -51,7 +51,8 @@ function nodeCard(node) {
       el('span', 'Leads ', el('b', number(node.leaders))),
       el('span', el('b', number(node.inSync)), ` of ${number(node.replicas)} replicas in sync`),
       drainButton(node)),
-    diskLine(node.disk));
+    diskLine(node.disk),
+    el('div.spread', el('small', `Tidemark ${node.version} · supports feature level ${node.maxLevel}`)));
 }
 
 /** A cell for each replica, or for each share of many. */

@@ -2,6 +2,8 @@ package io.tidemark.journal.directory;
 
 import io.tidemark.common.StorageException;
 import io.tidemark.journal.files.DurableFiles;
+import io.tidemark.version.Build;
+import io.tidemark.version.FeatureLevel;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
@@ -23,14 +25,15 @@ import java.util.zip.CRC32C;
  * @param brokerId the directory's broker; empty until a broker opens it
  * @param clusterId the data's cluster; empty until the broker joins one
  * @param generation of the controller quorum; 0 until its first forced recovery
+ * @param level the highest one that the node has seen in its cluster
  */
 public record DirectoryIdentity(
     int formatVersion,
     UUID directoryId,
     OptionalInt brokerId,
     Optional<UUID> clusterId,
-    long generation) {
-
+    long generation,
+    FeatureLevel level) {
   public static final String META = "meta.properties";
 
   /** The format version that this release writes, and the newest one that it can read. */
@@ -41,6 +44,8 @@ public record DirectoryIdentity(
   private static final String BROKER = "broker.id";
   private static final String CLUSTER = "cluster.id";
   private static final String GENERATION = "generation";
+  private static final String LEVEL = "feature.level";
+  private static final String LEVEL_SINCE = "feature.level.since";
   private static final String CHECKSUM = "checksum";
 
   /**
@@ -52,7 +57,8 @@ public record DirectoryIdentity(
     if (!DurableFiles.exists(directory.resolve(META))) {
       UUID random = UUID.randomUUID();
       DirectoryIdentity made =
-          new DirectoryIdentity(FORMAT_VERSION, random, brokerId, Optional.empty(), 0);
+          new DirectoryIdentity(
+              FORMAT_VERSION, random, brokerId, Optional.empty(), 0, FeatureLevel.NONE);
       made.write(directory);
       return made;
     }
@@ -68,7 +74,12 @@ public record DirectoryIdentity(
     }
     DirectoryIdentity owned =
         new DirectoryIdentity(
-            found.formatVersion, found.directoryId, brokerId, found.clusterId, found.generation);
+            found.formatVersion,
+            found.directoryId,
+            brokerId,
+            found.clusterId,
+            found.generation,
+            found.level);
     owned.write(directory);
     return owned;
   }
@@ -91,7 +102,7 @@ public record DirectoryIdentity(
     }
     DirectoryIdentity joined =
         new DirectoryIdentity(
-            formatVersion, directoryId, brokerId, Optional.of(cluster), generation);
+            formatVersion, directoryId, brokerId, Optional.of(cluster), generation, level);
     joined.write(directory);
     return joined;
   }
@@ -99,7 +110,16 @@ public record DirectoryIdentity(
   /** Writes the identity with this ID and generation. */
   DirectoryIdentity with(Path directory, UUID id, long newGeneration) throws IOException {
     DirectoryIdentity next =
-        new DirectoryIdentity(formatVersion, id, brokerId, clusterId, newGeneration);
+        new DirectoryIdentity(formatVersion, id, brokerId, clusterId, newGeneration, level);
+    next.write(directory);
+    return next;
+  }
+
+  /** Writes the identity with this level. */
+  DirectoryIdentity with(Path directory, FeatureLevel newLevel) throws IOException {
+    DirectoryIdentity next =
+        new DirectoryIdentity(
+            formatVersion, directoryId, brokerId, clusterId, generation, newLevel);
     next.write(directory);
     return next;
   }
@@ -107,7 +127,8 @@ public record DirectoryIdentity(
   /**
    * Reads the identity without changing it.
    *
-   * @throws StorageException when a newer version wrote it, or it cannot be read
+   * @throws StorageException when this build does not support its format or its feature level, or
+   *     it cannot be read
    */
   public static DirectoryIdentity read(Path directory) throws IOException {
     Path file = directory.resolve(META);
@@ -143,7 +164,25 @@ public record DirectoryIdentity(
       throw unreadable(file, GENERATION);
     }
     return new DirectoryIdentity(
-        version, uuid(file, meta, DIRECTORY), broker, cluster, Long.parseLong(generation));
+        version,
+        uuid(file, meta, DIRECTORY),
+        broker,
+        cluster,
+        Long.parseLong(generation),
+        supportedLevel(file, meta));
+  }
+
+  private static FeatureLevel supportedLevel(Path file, Properties meta) {
+    FeatureLevel level =
+        meta.getProperty(LEVEL) == null
+            ? FeatureLevel.NONE
+            : new FeatureLevel(number(file, meta, LEVEL), meta.getProperty(LEVEL_SINCE, ""));
+    Optional<String> misfit =
+        Build.CURRENT.misfit("the storage directory " + file.getParent(), level);
+    if (misfit.isPresent()) {
+      throw new StorageException(misfit.get() + ". No file was changed.");
+    }
+    return level;
   }
 
   private void write(Path directory) throws IOException {
@@ -151,6 +190,10 @@ public record DirectoryIdentity(
     brokerId.ifPresent(id -> text.append(BROKER).append('=').append(id).append('\n'));
     clusterId.ifPresent(id -> text.append(CLUSTER).append('=').append(id).append('\n'));
     text.append(DIRECTORY).append('=').append(directoryId).append('\n');
+    if (level.number() > 0) {
+      text.append(LEVEL).append('=').append(level.number()).append('\n');
+      text.append(LEVEL_SINCE).append('=').append(level.since()).append('\n');
+    }
     text.append(FORMAT).append('=').append(formatVersion).append('\n');
     if (generation > 0) {
       text.append(GENERATION).append('=').append(generation).append('\n');

@@ -3,6 +3,7 @@ package io.tidemark.journal.directory;
 import io.tidemark.common.StorageException;
 import io.tidemark.journal.files.DurableFiles;
 import io.tidemark.journal.files.FolderNames;
+import io.tidemark.version.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -83,6 +84,10 @@ public final class StorageDirectory implements AutoCloseable {
     DirectoryLock lock = null;
     try {
       DurableFiles.createDirectory(path);
+      if (DurableFiles.exists(path.resolve(DirectoryIdentity.META))) {
+        // Before the lock and the reserve, so that a build that does not fit changes no file.
+        DirectoryIdentity.read(path);
+      }
       lock = DirectoryLock.take(path);
       DiskSpace.makeRoom(lock.directory());
       return open(lock, DirectoryIdentity.establish(path, brokerId), bootId);
@@ -196,6 +201,13 @@ public final class StorageDirectory implements AutoCloseable {
   public synchronized void recordGeneration(long generation) throws IOException {
     if (open && generation > identity.generation()) {
       identity = identity.with(path, identity.directoryId(), generation);
+    }
+  }
+
+  /** Records the cluster's feature level, unless the directory has a higher one. */
+  public synchronized void recordLevel(FeatureLevel level) throws IOException {
+    if (open && level.number() > identity.level().number()) {
+      identity = identity.with(path, level);
     }
   }
 

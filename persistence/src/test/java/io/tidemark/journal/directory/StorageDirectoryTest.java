@@ -9,16 +9,22 @@ import io.tidemark.common.StorageException;
 import io.tidemark.journal.directory.StorageDirectory.Start;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.log.LogFixture;
+import io.tidemark.version.Build;
+import io.tidemark.version.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -180,7 +186,7 @@ class StorageDirectoryTest {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       UUID id = directory.directoryId();
       assertEquals(
-          new DirectoryIdentity(1, id, OptionalInt.of(3), Optional.of(own), 0),
+          new DirectoryIdentity(1, id, OptionalInt.of(3), Optional.of(own), 0, FeatureLevel.NONE),
           directory.identity());
       UUID other = UUID.randomUUID();
 
@@ -309,5 +315,45 @@ class StorageDirectoryTest {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       assertEquals(Start.UNCLEAN, directory.start());
     }
+  }
+
+  @Test
+  void a_directory_keeps_its_highest_feature_level_through_other_changes() throws IOException {
+    try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
+      directory.recordLevel(FeatureLevel.of(2));
+      directory.recordLevel(FeatureLevel.of(1));
+      directory.recordCluster(UUID.randomUUID());
+      directory.renew(7);
+    }
+    StorageDirectory.open(path(), OptionalInt.of(3)).close();
+
+    assertEquals(FeatureLevel.of(2), DirectoryIdentity.read(path()).level());
+  }
+
+  @Test
+  void a_directory_of_a_later_level_is_refused_with_the_version_to_run_and_stays_as_it_is()
+      throws IOException {
+    StorageDirectory later = StorageDirectory.open(path(), NONE);
+    later.recordLevel(new FeatureLevel(Build.CURRENT.maxLevel() + 1, "99.0.0"));
+    later.markCleanAndClose();
+    Files.delete(path().resolve(DirectoryLock.FILE));
+    Map<Path, String> before = contents();
+
+    Exception refusal =
+        assertThrows(
+            StorageException.class, () -> StorageDirectory.open(path(), OptionalInt.of(3)));
+
+    assertTrue(refusal.getMessage().contains("Run Tidemark 99.0.0"), refusal::getMessage);
+    assertEquals(before, contents());
+  }
+
+  private Map<Path, String> contents() throws IOException {
+    Map<Path, String> contents = new TreeMap<>();
+    try (Stream<Path> files = Files.walk(path())) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        contents.put(file, HexFormat.of().formatHex(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
   }
 }

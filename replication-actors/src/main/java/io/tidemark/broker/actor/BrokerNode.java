@@ -112,8 +112,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
    * @param voters number of voters in the controller quorum, which is the minimum number of brokers
    * @param groups settings of the group coordinators
    * @param gate checks each request from outside
-   * @param refused called once with the reason if this broker's directory belongs to another
-   *     cluster
+   * @param refused called if this broker can never join the cluster
    */
   public record Setup(
       RegisterBroker registration,
@@ -128,14 +127,14 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       GroupSettings groups,
       RemoteReplicas remote,
       RequestGate gate,
-      Consumer<String> refused) {}
+      Consumer<BrokerEffect.Refused> refused) {}
 
   private final Replicas replicas;
   private final BackgroundLog logger = new BackgroundLog(getContext());
   private final int self;
   private final Consumer<MetadataImage> imageObserver;
   private final Consumer<String> controllerObserver;
-  private final Consumer<String> refused;
+  private final Consumer<BrokerEffect.Refused> refused;
   private final LocalReplicas running;
   private final LogDisk disk;
   private final DiskWork diskWork;
@@ -354,7 +353,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
       leaving.forEach(waiting -> waiting.tell(new Left()));
       leaving.clear();
     } else if (effect instanceof BrokerEffect.Refused refusal) {
-      refused.accept(refusal.reason());
+      refused.accept(refusal);
     } else if (effect instanceof BrokerEffect.Report report) {
       report(report);
     } else {

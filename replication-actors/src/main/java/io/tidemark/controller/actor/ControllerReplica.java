@@ -343,6 +343,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage> {
 
   private Behavior<ReplicaMessage> onHealingTick(HealingTick tick) {
     gate.greetAbsent(deadline.now());
+    control(new ControllerInput.CheckLevel(quorum.voters()));
     return quorum.isLeader()
         ? control(
             new ControllerInput.Heal(

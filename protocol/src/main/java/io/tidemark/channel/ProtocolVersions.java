@@ -1,0 +1,32 @@
+package io.tidemark.channel;
+
+import io.tidemark.version.Build;
+
+/**
+ * The versions of the protocol that one side speaks. A version has the messages of that feature
+ * level.
+ */
+record ProtocolVersions(int lowest, int highest) {
+  static final ProtocolVersions CURRENT =
+      new ProtocolVersions(Build.CURRENT.minLevel(), Build.CURRENT.maxLevel());
+
+  /**
+   * The highest version that both sides speak.
+   *
+   * @throws IllegalArgumentException when there is none
+   */
+  int agreeWith(ProtocolVersions other) {
+    int common = Math.min(highest, other.highest);
+    if (common < Math.max(lowest, other.lowest)) {
+      throw new IllegalArgumentException(
+          "the other side speaks versions %d to %d of the protocol, and this side versions %d to %d; upgrade Tidemark on %s side"
+              .formatted(
+                  other.lowest,
+                  other.highest,
+                  lowest,
+                  highest,
+                  highest < other.highest ? "this" : "the other"));
+    }
+    return common;
+  }
+}

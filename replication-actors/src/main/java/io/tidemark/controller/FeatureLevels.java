@@ -1,0 +1,137 @@
+package io.tidemark.controller;
+
+import static io.tidemark.controller.Refusal.refuse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.Versions;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.ControllerResponse.Failed;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.version.Build;
+import io.tidemark.version.FeatureLevel;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Sets the feature level of a new cluster, and raises it (KIP-778).
+ *
+ * <p>It raises the level only while all registered nodes are in service. A node that is down may be
+ * in a roll-back, and would then never start.
+ */
+public final class FeatureLevels {
+  /** A new cluster waits this long for the registrations of its voters. */
+  static final long FIRST_NODES_NANOS = 10_000_000_000L;
+
+  private final Build own;
+  private final long raiseAfterNanos;
+  private final long activatedAt;
+
+  /** The level that all nodes have supported since {@link #commonSince}. */
+  private int common;
+
+  private long commonSince;
+
+  FeatureLevels(Build own, long raiseAfterNanos, long now) {
+    this.own = own;
+    this.raiseAfterNanos = raiseAfterNanos;
+    this.activatedAt = now;
+  }
+
+  /** The answer to a request that needs a higher level than the cluster has. */
+  public static Failed tooEarly(String name, int needed, Versions versions) {
+    return versions.level().number() == 0
+        ? noLevelYet()
+        : refuse(
+            ErrorCode.UNSUPPORTED_VERSION,
+            "this %s needs feature level %d, but the cluster is at level %d; upgrade all nodes, and then run 'tidemark raise-level'",
+            name,
+            needed,
+            versions.level().number());
+  }
+
+  private static Failed noLevelYet() {
+    return refuse(
+        ErrorCode.LEADER_NOT_AVAILABLE,
+        "the cluster has no feature level until its first nodes have registered theirs; try again");
+  }
+
+  void step(
+      List<Voter> voters, MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    int level = image.versions().level().number();
+    if (reachable(image) != common) {
+      common = reachable(image);
+      commonSince = now;
+    }
+    if (common <= level) {
+      return;
+    }
+    boolean isDue =
+        level == 0
+            ? now - activatedAt >= FIRST_NODES_NANOS
+                || voters.stream().allMatch(it -> image.brokers().containsKey(it.id()))
+            : now - commonSince >= raiseAfterNanos && outOfService(image).isEmpty();
+    if (isDue) {
+      set(common, changes, effects);
+    }
+  }
+
+  /** A repeated request succeeds without a change. */
+  ControllerResponse raise(MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    MetadataImage image = changes.image();
+    Versions versions = image.versions();
+    int level = versions.level().number();
+    int target = reachable(image);
+    if (level == 0) {
+      return noLevelYet();
+    }
+    if (target > level) {
+      Optional<Broker> absent = outOfService(image);
+      if (absent.isPresent()) {
+        return refuse(
+            ErrorCode.INVALID_REQUEST,
+            "the feature level stays at %d, because node %d is not in service; start that node, or drain and unregister it",
+            level,
+            absent.get().id());
+      }
+      set(target, changes, effects);
+    } else if (versions.highestLevel() > level) {
+      return refuse(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "the feature level stays at %d, because %s; upgrade all nodes first",
+          level,
+          oldestNode(versions));
+    }
+    return new ControllerResponse.LevelRaised(ErrorCode.NONE, Math.max(level, target));
+  }
+
+  /** After a roll-back, this node may be the controller before it has registered its own build. */
+  private int reachable(MetadataImage image) {
+    return Math.min(own.maxLevel(), image.versions().commonLevel());
+  }
+
+  private String oldestNode(Versions versions) {
+    String text = "%s runs %s, which supports %s";
+    return versions.builds().entrySet().stream()
+        .filter(it -> it.getValue().maxLevel() <= versions.level().number())
+        .map(it -> text.formatted("node " + it.getKey(), it.getValue(), it.getValue().levels()))
+        .findFirst()
+        .orElseGet(() -> text.formatted("the controller", own, own.levels()));
+  }
+
+  private static Optional<Broker> outOfService(MetadataImage image) {
+    return image.brokers().values().stream().filter(it -> !it.eligible()).findFirst();
+  }
+
+  private static void set(int level, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    FeatureLevel next = FeatureLevel.of(level);
+    changes.add(new MetadataRecord.FeatureLevelSet(next));
+    effects.add(
+        new ControllerEffect.Inform(
+            "The controller sets the cluster's feature level to %d. From now on, each node needs a version that supports it"
+                .formatted(level)));
+  }
+}

@@ -1,0 +1,168 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.metadata.Broker;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.quorum.QuorumInput;
+import io.tidemark.version.Build;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * An operator who upgrades nodes, rolls them back, raises the level and uses a new feature, all in
+ * any order. Also invariants 60 to 62.
+ */
+final class Upgrades {
+  static final Build OLD = new Build("old", 1, 1);
+  static final Build NEW = new Build("new", 1, 2);
+  static final List<String> COVERAGE =
+      List.of(
+          "node-upgraded",
+          "node-rolled-back",
+          "level-raised",
+          "new-record-written",
+          "old-controller-among-new-nodes",
+          "new-controller-among-old-nodes",
+          "old-node-refused",
+          "old-node-reads-level",
+          "controller-UNSUPPORTED_VERSION");
+
+  private final Simulation sim;
+  private final SeededRandom random;
+
+  /** What each node runs at its next start. */
+  private final Map<Integer, Build> installed = new HashMap<>();
+
+  /** What each process really runs, by the lower half of its incarnation. */
+  private final Map<Long, Build> processes = new HashMap<>();
+
+  Upgrades(Simulation sim, SeededRandom random) {
+    this.sim = sim;
+    this.random = random;
+  }
+
+  /** The nodes of other profiles name no build, so their metadata has no level. */
+  Build installedOn(Node node) {
+    return sim.profile != Profile.UPGRADES
+        ? Build.UNKNOWN
+        : installed.computeIfAbsent(node.id, id -> random.happens(0.4) ? NEW : OLD);
+  }
+
+  void started(Node node) {
+    processes.put(node.broker().core().incarnation().getLeastSignificantBits(), node.build);
+  }
+
+  void operate() {
+    sim.scheduler.add(
+        sim.now + random.below(200 * MS),
+        Scheduler.Kind.FAULT,
+        0,
+        "the operator acts",
+        () -> {
+          if (!sim.faults.isHealed()) {
+            act();
+            operate();
+          }
+        });
+  }
+
+  private void act() {
+    Node node = random.oneOf(sim.nodes());
+    int action = random.below(10);
+    if (action < 3) {
+      sim.clients.askController(
+          ControllerRequest.AlterSettings.pauseMoves(random.happens(0.7)), answer -> {});
+    } else if (action < 5) {
+      sim.clients.askController(new ControllerRequest.RaiseLevel(), answer -> {});
+    } else if (node.isUp() && (node.build == OLD || random.happens(0.15))) {
+      deploy(node, node.build == OLD ? NEW : OLD);
+    }
+  }
+
+  private void deploy(Node node, Build build) {
+    sim.coverage.count(build == NEW ? "node-upgraded" : "node-rolled-back");
+    installed.put(node.id, build);
+    if (random.happens(0.3)) {
+      node.quorum().give(new QuorumInput.ResignRequested());
+      node.broker().leave();
+      node.after(
+          500 * MS,
+          Scheduler.Kind.FAULT,
+          "it waits no longer to leave",
+          () -> sim.faults.left(node));
+    } else {
+      sim.faults.crash(node, false, random);
+      sim.faults.restartAfter(node, 5 * MS + random.below(100 * MS));
+    }
+  }
+
+  /** Returns whether the node can apply this metadata. If not, it ends. */
+  boolean mayApply(Node node, MetadataImage image) {
+    boolean fits = image.versions().level().number() <= node.build.maxLevel();
+    if (!fits) {
+      end(node, "old-node-reads-level");
+    }
+    return fits;
+  }
+
+  /** The node does not fit, and the operator starts it again with the new build. */
+  void end(Node node, String counter) {
+    int level = sim.invariants.image().versions().level().number();
+    if (node.build.supports(level)) {
+      throw new Violation("62", "%s is refused, but supports level %d".formatted(node, level));
+    }
+    sim.coverage.count(counter);
+    installed.put(node.id, NEW);
+    node.after(
+        1,
+        Scheduler.Kind.FAULT,
+        "it does not support the level",
+        () -> {
+          node.crash();
+          sim.faults.restartAfter(node, 50 * MS);
+        });
+  }
+
+  void committed(MetadataImage older, MetadataImage newer) {
+    int level = newer.versions().level().number();
+    if (!newer.settings().equals(older.settings())) {
+      sim.coverage.count("new-record-written");
+      if (level < NEW.maxLevel()) {
+        throw new Violation(
+            "60", "a record that the old build cannot read is committed at level " + level);
+      }
+    }
+    if (level == 0) {
+      return;
+    }
+    if (level == 2 && older.versions().level().number() == 1) {
+      sim.coverage.count("level-raised");
+    }
+    for (Broker broker : newer.brokers().values()) {
+      Build build = processes.get(broker.incarnation().getLeastSignificantBits());
+      if (build != null && !build.supports(level)) {
+        throw new Violation(
+            "61",
+            "broker %d is registered with %s at level %d".formatted(broker.id(), build, level));
+      }
+    }
+    for (Node node : sim.nodes()) {
+      if (node.isUp()
+          && node.quorum().isActive()
+          && newer.versions().builds().containsValue(node.build == OLD ? NEW : OLD)) {
+        sim.coverage.count(
+            node.build == OLD
+                ? "old-controller-among-new-nodes"
+                : "new-controller-among-old-nodes");
+      }
+    }
+  }
+
+  /** Null when the cluster has a level. */
+  String missing() {
+    return sim.invariants.image().versions().level().number() == 0 ? "no feature level" : null;
+  }
+}

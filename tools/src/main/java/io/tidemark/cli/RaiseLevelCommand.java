@@ -1,0 +1,31 @@
+package io.tidemark.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Ends an upgrade. */
+@Command(
+    name = "raise-level",
+    mixinStandardHelpOptions = true,
+    versionProvider = Version.class,
+    description = {
+      "Raises the cluster's feature level after an upgrade, to the highest one that all nodes support."
+          + " This cannot be undone: versions without that level no longer start.",
+      "The node must allow changes (node --http-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+    })
+final class RaiseLevelCommand implements Callable<Integer> {
+  @CommandLine.Mixin private DashboardApi api;
+
+  @Override
+  public Integer call() throws IOException {
+    JsonNode answer = DashboardApi.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
+    System.out.println(
+        "The cluster is at feature level %d, the highest one that all nodes support"
+            .formatted(answer.get("level").asInt()));
+    return 0;
+  }
+}
