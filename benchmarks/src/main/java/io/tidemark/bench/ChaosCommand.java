@@ -7,7 +7,9 @@ import io.tidemark.bench.chaos.FaultKind;
 import io.tidemark.bench.chaos.Load;
 import io.tidemark.bench.chaos.Loads;
 import io.tidemark.bench.chaos.Resources;
+import io.tidemark.bench.chaos.RollingUpgrade;
 import io.tidemark.bench.chaos.RunLog;
+import io.tidemark.bench.chaos.Timeline;
 import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
@@ -93,6 +95,13 @@ final class ChaosCommand implements Callable<Integer> {
       description = "Tests the checks: breaks the guarantees on purpose, so that the run fails.")
   private boolean plant;
 
+  @Option(
+      names = "--upgrade-from",
+      paramLabel = "CLASSPATH",
+      description =
+          "No faults, but a rolling upgrade from that build, a roll-back and a second upgrade. Also fails when a request fails.")
+  private String upgradeFrom;
+
   private Chaos chaos;
 
   @Override
@@ -105,7 +114,14 @@ final class ChaosCommand implements Callable<Integer> {
     cluster.require(
         cluster.security() == ClusterSecurity.Mode.NONE, "the loads need --security none");
     loads = cluster.choose("--loads", loads, Loads.all().stream().map(Load::name).toList());
-    Chaos.Plan plan = new Chaos.Plan(seed, seconds, chosenKinds(), recovery, plant);
+    Chaos.Plan plan =
+        new Chaos.Plan(
+            seed,
+            seconds,
+            chosenKinds(),
+            recovery,
+            plant,
+            upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom));
     output =
         Files.createDirectories(
             output == null ? cluster.parent().resolve("chaos-" + seed) : output);
@@ -182,6 +198,7 @@ final class ChaosCommand implements Callable<Integer> {
                 found.describe().forEach(it -> figures.faultIf(true, name + ": " + it)));
     long ended = log.outcomes().stream().mapToLong(it -> it.ended().size()).sum();
     figures.add("nodesEnded", "all nodes that ended by themselves", ended, 0);
+    addFailures(log, figures);
     addStalls(log, figures);
     return figures
         .add("maxHeapMiB", "most heap of a node, MiB", most(log, it -> it.heapBytes() >> 20), 0)
@@ -191,6 +208,22 @@ final class ChaosCommand implements Callable<Integer> {
 
   private static long countOf(RunLog log, Check check) {
     return log.findings().values().stream().mapToLong(it -> it.count(check)).sum();
+  }
+
+  /** Faults may make requests fail, but an upgrade must not. */
+  private void addFailures(RunLog log, Figures figures) {
+    figures.add(
+        "failedRequests",
+        "requests that failed",
+        log.timelines().values().stream().mapToLong(Timeline::failures).sum(),
+        0);
+    log.timelines()
+        .forEach(
+            (name, it) ->
+                figures.faultIf(
+                    upgradeFrom != null && it.failures() > 0,
+                    "%s: %d requests failed; first: %s"
+                        .formatted(name, it.failures(), it.firstFailure())));
   }
 
   private void addStalls(RunLog log, Figures figures) {

@@ -25,9 +25,15 @@ public final class Chaos {
    * @param seconds no episode begins after this time
    * @param recoverySeconds the time for the cluster and all loads to recover from an episode
    * @param plants whether it breaks promises on purpose
+   * @param upgrade takes the place of the faults; null for none
    */
   public record Plan(
-      long seed, int seconds, List<FaultKind> kinds, int recoverySeconds, boolean plants) {}
+      long seed,
+      int seconds,
+      List<FaultKind> kinds,
+      int recoverySeconds,
+      boolean plants,
+      RollingUpgrade upgrade) {}
 
   private static final String CLUSTER = "cluster";
   private static final long POLL_MILLIS = 20;
@@ -66,8 +72,11 @@ public final class Chaos {
   }
 
   public List<String> jvmOptions(int id) {
-    List<String> options = new ArrayList<>(nemesis.jvmOptions(id));
+    List<String> options = new ArrayList<>(nemesis.jvmOptions(id, plan.upgrade() == null));
     options.add("-Dtidemark.kafka.port=" + nodes.kafkaPortOf(id));
+    if (plan.upgrade() != null) {
+      options.addAll(plan.upgrade().jvmOptions(id));
+    }
     return options;
   }
 
@@ -84,7 +93,10 @@ public final class Chaos {
     log.start = System.nanoTime();
     try {
       start(cluster);
-      if (playEpisodes()) {
+      if (plan.upgrade() != null) {
+        plan.upgrade().play(cluster, () -> conclude(new Episode(List.of())), this::report);
+        checkLoads();
+      } else if (playEpisodes()) {
         checkLoads();
       }
     } finally {

@@ -60,6 +60,7 @@ final class CompactionLoad implements Load {
     Runnable acknowledged = history.sent(String.valueOf(key), value);
     producer
         .send(record(key, value))
+        .whenComplete((written, failure) -> timeline.failedIf(failure))
         .thenRun(
             () -> {
               acknowledged.run();

@@ -12,6 +12,7 @@ final class EntityLoad implements Load {
   private static final int DEPOSITS_PER_SECOND = 30;
 
   private ProcessCluster cluster;
+  private Timeline timeline;
   private AccountLoad deposits;
 
   @Override
@@ -25,8 +26,9 @@ final class EntityLoad implements Load {
   }
 
   @Override
-  public void start(ProcessCluster started, Timeline timeline) {
+  public void start(ProcessCluster started, Timeline times) {
     cluster = started;
+    timeline = times;
     deposits =
         new AccountLoad(
             cluster.system().classicSystem(),
@@ -52,6 +54,9 @@ final class EntityLoad implements Load {
   @Override
   public void stopAndCheck(Findings findings) throws InterruptedException {
     AccountLoad.Audit audit = deposits.stop();
+    for (long i = 0; i < deposits.failedPersists(); i++) {
+      timeline.failed("a write or a recovery of an entity");
+    }
     findings.add(Check.LOST, audit.lost());
     findings.add(Check.DUPLICATES, audit.duplicates());
     findings.add(Check.OVERLAP, deposits.concurrentAnswers());

@@ -52,7 +52,8 @@ final class GroupLoad implements Load {
   }
 
   private synchronized void write() {
-    IntStream.range(0, PARTITIONS).forEach(it -> topic.sendNext(producer, it, sentAt -> {}));
+    IntStream.range(0, PARTITIONS)
+        .forEach(it -> topic.sendNext(producer, it, timeline, sentAt -> {}));
   }
 
   private void replaceOldest() {
@@ -81,6 +82,7 @@ final class GroupLoad implements Load {
     return message
         .committableOffset()
         .commit()
+        .whenComplete((done, failure) -> timeline.failedIf(failure))
         .thenApply(
             done -> {
               timeline.succeeded(

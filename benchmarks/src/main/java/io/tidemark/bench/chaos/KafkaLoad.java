@@ -72,6 +72,7 @@ final class KafkaLoad implements Load {
     producer.send(
         record(partition, number),
         (written, failure) -> {
+          timeline.failedIf(failure);
           if (failure == null) {
             topic.history(partition).acknowledged(number, written.offset());
             timeline.succeeded(partition, sentAt);

@@ -3,6 +3,7 @@ package io.tidemark.bench.chaos;
 import io.tidemark.bench.machines.BenchMachines;
 import io.tidemark.bench.machines.CheckedCallers;
 import io.tidemark.cli.local.ProcessCluster;
+import io.tidemark.machine.MachineException;
 
 /** Callers of the replicated map and of locks, whose history must be linearizable. */
 final class MachineLoad implements Load {
@@ -23,7 +24,22 @@ final class MachineLoad implements Load {
 
   @Override
   public void start(ProcessCluster cluster, Timeline timeline) {
-    callers = new CheckedCallers(cluster, CALLERS, PARTITIONS, timeline::succeeded);
+    callers =
+        new CheckedCallers(
+            cluster,
+            CALLERS,
+            PARTITIONS,
+            new CheckedCallers.Observer() {
+              @Override
+              public void succeeded(int lane, long startedAt) {
+                timeline.succeeded(lane, startedAt);
+              }
+
+              @Override
+              public void failed(MachineException failure) {
+                timeline.failed(failure);
+              }
+            });
   }
 
   @Override

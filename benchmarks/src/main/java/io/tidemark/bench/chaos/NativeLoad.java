@@ -45,7 +45,8 @@ final class NativeLoad implements Load {
 
   private synchronized void write(Timeline timeline) {
     IntStream.range(0, PARTITIONS)
-        .forEach(it -> topic.sendNext(producer, it, sentAt -> timeline.succeeded(it, sentAt)));
+        .forEach(
+            it -> topic.sendNext(producer, it, timeline, sentAt -> timeline.succeeded(it, sentAt)));
   }
 
   /** Acknowledges a record that is not written, writes one twice, and swaps two. */

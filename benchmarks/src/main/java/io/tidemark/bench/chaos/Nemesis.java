@@ -33,8 +33,11 @@ final class Nemesis {
     }
   }
 
-  List<String> jvmOptions(int id) {
-    List<String> options = new ArrayList<>(faults.get(id).jvmOptions());
+  /**
+   * @param withAgent most faults need it, but it slows the start down
+   */
+  List<String> jvmOptions(int id, boolean withAgent) {
+    List<String> options = new ArrayList<>(withAgent ? faults.get(id).jvmOptions() : List.of());
     options.add("-D" + Shutdowns.FILE + "=" + shutdownsOf(id));
     return options;
   }

@@ -77,7 +77,11 @@ final class NumberedTopic {
   /**
    * @param onAcknowledged gets the time of sending
    */
-  void sendNext(Producer<String, String> producer, int partition, LongConsumer onAcknowledged) {
+  void sendNext(
+      Producer<String, String> producer,
+      int partition,
+      Timeline timeline,
+      LongConsumer onAcknowledged) {
     long sentAt = System.nanoTime();
     int number = history(partition).next();
     producer
@@ -87,8 +91,11 @@ final class NumberedTopic {
               if (failure == null) {
                 history(partition).acknowledged(number, written.offset());
                 onAcknowledged.accept(sentAt);
-              } else if (isDefinite(failure)) {
-                history(partition).aborted(number);
+              } else {
+                timeline.failed(failure);
+                if (isDefinite(failure)) {
+                  history(partition).aborted(number);
+                }
               }
             });
   }

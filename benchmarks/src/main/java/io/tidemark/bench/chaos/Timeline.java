@@ -30,6 +30,8 @@ public final class Timeline {
   private final Map<Long, Interval> intervals = new TreeMap<>();
   private final Map<Integer, Long> lastSuccess = new HashMap<>();
   private long longestStall;
+  private long failures;
+  private String firstFailure = "";
 
   Timeline(LongSupplier clock, long intervalNanos) {
     this.clock = clock;
@@ -48,6 +50,28 @@ public final class Timeline {
     longestStall = Math.max(longestStall, last == null ? latency : Math.min(latency, now - last));
     long start = startedAt - Math.floorMod(startedAt, intervalNanos);
     intervals.merge(start, new Interval(start, 1, latency, latency), Interval::plus);
+  }
+
+  /** An operation has failed for the application, after all retries of the client. */
+  public synchronized void failed(Object reason) {
+    firstFailure = failures++ == 0 ? String.valueOf(reason) : firstFailure;
+  }
+
+  /**
+   * @param failure null for none
+   */
+  void failedIf(Throwable failure) {
+    if (failure != null) {
+      failed(failure);
+    }
+  }
+
+  public synchronized long failures() {
+    return failures;
+  }
+
+  public synchronized String firstFailure() {
+    return firstFailure;
   }
 
   /** Returns whether there are lanes, and each has had a success after this time. */

@@ -88,11 +88,13 @@ final class TransactionLoad implements Load {
         topic.history(i).aborted(number);
       }
     }
+    boolean hasFailed = !isCommitted && !result.equals(new TransactionResult.Aborted(ON_PURPOSE));
     if (isCommitted) {
       timeline.succeeded(0, startedAt);
+    } else if (hasFailed) {
+      timeline.failed(result);
     }
-    isRetry =
-        !isCommitted && (isRetry || !result.equals(new TransactionResult.Aborted(ON_PURPOSE)));
+    isRetry = hasFailed || !isCommitted && isRetry;
   }
 
   /** Commits one record of a transaction that counts as aborted. */

@@ -42,13 +42,15 @@ public final class CheckedCallers {
   private static final long STOP_SECONDS = 150;
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(2);
 
-  /** Is told of each call that has succeeded. */
+  /** Is told of each call that has ended. */
   public interface Observer {
     /**
      * @param lane the number of a caller of the map; negative for the lock
      * @param startedAt by {@link System#nanoTime}, of the first attempt since the last success
      */
     void succeeded(int lane, long startedAt);
+
+    default void failed(MachineException failure) {}
   }
 
   private interface Step {
@@ -121,6 +123,7 @@ public final class CheckedCallers {
       end = System.nanoTime();
       observer.succeeded(LOCK_LANE, now);
     } catch (MachineException e) {
+      observer.failed(e);
       // The claim expires by itself, at an unknown time.
     }
     locks.add(name, new LockOperation.Release(token), heldAt, end);
@@ -230,6 +233,7 @@ public final class CheckedCallers {
         failingSince = OptionalLong.empty();
         return result;
       } catch (MachineException e) {
+        observer.failed(e);
         failingSince = OptionalLong.of(failingSince.orElse(start));
         MapOperation unknown = e.isOutcomeUnknown() ? operation.apply(Optional.empty()) : null;
         if (unknown != null) {
