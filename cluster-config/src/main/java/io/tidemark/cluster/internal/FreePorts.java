@@ -15,6 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>Each process takes its ports in turn from a block of its own. So tests that run side by side
  * do not take a port whose node is starting or restarting.
  */
+@SuppressWarnings("AddressSelection") // It is an address, not a name.
 public final class FreePorts {
   private static final String HOST = "127.0.0.1";
   private static final int FIRST = 20_000;
