@@ -297,14 +297,14 @@ final class Cuts {
 
   private void expire() {
     Cut newest = last;
-    long horizon = port.wallClockMs() - settings.retentionMs();
+    long now = port.wallClockMs();
     expiring = true;
     expireAt =
         port.nowMs()
             + Math.min(
                 MAX_EXPIRY_PAUSE_MS, Math.max(settings.intervalMs(), settings.retentionMs() / 10));
     port.offload(
-        catalogs -> Expiry.run(catalogs.at(""), newest, horizon),
+        catalogs -> Expiry.run(catalogs.at(""), newest, now, settings.retentionMs()),
         deleted -> {
           expiring = false;
           if (deleted > 0) {

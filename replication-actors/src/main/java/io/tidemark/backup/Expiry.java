@@ -21,10 +21,12 @@ final class Expiry {
   /**
    * Blocks. The next run completes an interrupted one.
    *
-   * @param horizonMs the earliest time that must stay restorable, in ms since the epoch
+   * @param nowMs ms since the epoch. The retention counts from the newest backup if that is older,
+   *     so that a cluster that cannot take backups keeps those that it has
    * @return the number of deleted backups
    */
-  static int run(Catalog catalog, Cut newest, long horizonMs) {
+  static int run(Catalog catalog, Cut newest, long nowMs, long retentionMs) {
+    long horizonMs = Math.min(nowMs, newest.backup().timeMs()) - retentionMs;
     UUID cluster = newest.backup().clusterId();
     List<Backup> old =
         catalog.list(cluster).stream().takeWhile(it -> it.timeMs() <= horizonMs).toList();
