@@ -16,9 +16,9 @@ import java.util.TreeSet;
 public final class SettingNames {
   private static final String ROOT = "tidemark";
 
-  /** Settings that have no default. */
+  /** Settings that have no default, or none in the module persistence. */
   private static final List<String> REQUIRED =
-      List.of("tidemark.broker.id", "tidemark.controller.voters");
+      List.of("tidemark.broker.id", "tidemark.broker.storage", "tidemark.controller.voters");
 
   /**
    * Configuration blocks that extend one of Akka's and may be copied: the start of their names, and

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.journal.segment.StoredEntry;
+import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.HighWatermarkCheckpointed;
@@ -17,6 +18,7 @@ import io.tidemark.log.LogEvent.SnapshotTaken;
 import io.tidemark.log.LogEvent.VoteRecorded;
 import io.tidemark.log.LogEvent.VotersRecorded;
 import io.tidemark.log.LogSnapshot;
+import io.tidemark.log.ProducerStates;
 import io.tidemark.log.Voter;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -47,7 +49,9 @@ class EventFieldsTest {
           new LogEvent.CleaningStarted(true),
           new LogEvent.CleaningStopped(),
           new LogEvent.BatchesCleaned(
-              new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null));
+              new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null),
+          new LogEvent.LocalStartAdvanced(4),
+          new LogEvent.RemotePartInstalled(2, 4, LeaderEpochs.EMPTY, ProducerStates.EMPTY));
 
   private static FoundEntry entry(LogEvent event) {
     StoredEntry stored = new StoredEntry(1, 2, 3, "m", "", "w", ByteBuffer.allocate(0));
@@ -74,7 +78,7 @@ class EventFieldsTest {
       assertTrue(!entry.event().isEmpty(), event::toString);
       assertEquals(hasContent, !entry.fields().isEmpty(), event::toString);
     }
-    assertEquals(13, ALL.stream().map(event -> entry(event).event()).distinct().count());
+    assertEquals(15, ALL.stream().map(event -> entry(event).event()).distinct().count());
     assertEquals(
         "{startOffset=30, endOffset=40, epoch=3, contentBytes=7, voters=[1 %s host:1]}"
             .formatted(DIRECTORY),

@@ -6,6 +6,7 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -32,7 +33,10 @@ final class Samples {
       // It is never sent.
       return Stream.empty();
     } else if (type.isSealed()) {
-      return Stream.of(type.getPermittedSubclasses()).flatMap(this::all);
+      // The order in the class file depends on the order in which the compiler got the sources.
+      return Stream.of(type.getPermittedSubclasses())
+          .sorted(Comparator.comparing(Class::getName))
+          .flatMap(this::all);
     }
     return type.isRecord()
         ? IntStream.range(0, kindsIn(type)).mapToObj(kind -> record(type, kind))
