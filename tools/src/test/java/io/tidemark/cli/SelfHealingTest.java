@@ -241,7 +241,8 @@ class SelfHealingTest {
       awaitStatus(3, "The new replicas still lack");
       int throttled = load.count();
       cluster.awaitAssert(() -> assertTrue(load.count() > throttled + 100));
-      assertTrue(ClusterHealth.moving(imageOn(3)) > 10, "the throttle holds no move back");
+      // Bytes count when they arrive. So any of the first 20 moves may end, but not the later four.
+      assertTrue(ClusterHealth.moving(imageOn(3)) > 0, "the throttle holds no move back");
       throttle(Map.of());
       cluster.awaitAssert(
           () -> {
