@@ -7,10 +7,9 @@ import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,8 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class TidemarkProcesses extends TestCluster {
   /** Several JVMs start at the same time, perhaps on a busy machine. */
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
-
-  private static final int CONNECT_MILLIS = 1000;
 
   private final Application application;
   private final NodeSettings settings;
@@ -261,7 +258,7 @@ public final class TidemarkProcesses extends TestCluster {
         () -> checkedLog(id),
         log ->
             isReady(id)
-                && nodes().applicationPortsOf(id).stream().allMatch(TidemarkProcesses::accepts));
+                && nodes().applicationPortsOf(id).stream().allMatch(NodeProcesses::accepts));
   }
 
   private NodeLog checkedLog(int id) {
@@ -279,15 +276,6 @@ public final class TidemarkProcesses extends TestCluster {
   }
 
   @SuppressWarnings("AddressSelection") // It is an address, not a name.
-  private static boolean accepts(int port) {
-    try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(ApplicationNodes.HOST, port), CONNECT_MILLIS);
-      return true;
-    } catch (IOException notYet) {
-      return false;
-    }
-  }
-
   @Override
   void checkNodes() {
     nodes().check();

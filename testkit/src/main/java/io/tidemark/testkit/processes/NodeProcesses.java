@@ -4,6 +4,8 @@ import io.tidemark.channel.Port;
 import io.tidemark.cluster.internal.FreePorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +23,7 @@ import java.util.stream.IntStream;
  * Their ids are 1 to {@link #count}; each is in a rack of its own.
  */
 public final class NodeProcesses implements AutoCloseable {
+  private static final int CONNECT_MILLIS = 1000;
   private static final long STOP_SECONDS = 20;
   private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use\\w*GC\\b");
 
@@ -122,6 +125,28 @@ public final class NodeProcesses implements AutoCloseable {
   /** {@code host:port} of a node's management port. */
   public String httpOf(int id) {
     return "127.0.0.1:" + ports.get(ports.size() - id);
+  }
+
+  /** A node may be in service before its management port is open. True without such ports. */
+  public boolean acceptHttp() {
+    synchronized (this) {
+      if (!http) {
+        return true;
+      }
+    }
+    return ports.subList(ports.size() - count, ports.size()).stream()
+        .allMatch(NodeProcesses::accepts);
+  }
+
+  /** Returns whether a port of the loopback address accepts connections. */
+  @SuppressWarnings("AddressSelection") // It is an address, not a name.
+  public static boolean accepts(int port) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress("127.0.0.1", port), CONNECT_MILLIS);
+      return true;
+    } catch (IOException notYet) {
+      return false;
+    }
   }
 
   public int count() {

@@ -69,7 +69,8 @@ public final class ProcessCluster {
 
   /** Waits until all nodes are members. */
   public void awaitNodes() throws Exception {
-    awaitTopic("nodes up", null, topic -> topic.unfenced().size() == nodes.count());
+    awaitTopic(
+        "nodes up", null, topic -> topic.unfenced().size() == nodes.count() && nodes.acceptHttp());
   }
 
   /** Waits until every replica has been started on its own node, and is in sync. */
