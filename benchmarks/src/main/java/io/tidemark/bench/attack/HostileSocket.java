@@ -76,7 +76,8 @@ final class HostileSocket implements AutoCloseable {
     for (String text : List.of(port.toString(), from, "", "nonce")) {
       body.putInt(text.length()).put(text.getBytes(UTF_8));
     }
-    return frame(HELLO, body.flip());
+    // The lowest version comes last, and the proof of a secret covers it.
+    return frame(HELLO, body.put((byte) 2).flip());
   }
 
   /** Greets with a certificate. */
