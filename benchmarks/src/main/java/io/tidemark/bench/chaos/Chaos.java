@@ -94,7 +94,7 @@ public final class Chaos {
     try {
       start(cluster);
       if (plan.upgrade() != null) {
-        plan.upgrade().play(cluster, () -> conclude(new Episode(List.of())), this::report);
+        plan.upgrade().play(cluster, nemesis, () -> conclude(new Episode(List.of())), this::report);
         checkLoads();
       } else if (playEpisodes()) {
         checkLoads();

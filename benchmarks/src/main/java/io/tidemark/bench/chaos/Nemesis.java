@@ -4,6 +4,7 @@ import io.tidemark.testkit.faults.NodeFaults;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,6 +109,11 @@ final class Nemesis {
     exited.clear();
     faults.keySet().stream().filter(id -> shutdownsOf(id).delete()).forEach(ended::add);
     return ended;
+  }
+
+  /** The node's actor system was meant to end by itself. */
+  void excuseShutdown(int id) throws IOException {
+    Files.deleteIfExists(shutdownsOf(id).toPath());
   }
 
   private File shutdownsOf(int id) {

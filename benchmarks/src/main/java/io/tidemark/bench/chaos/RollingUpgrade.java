@@ -64,7 +64,8 @@ public final class RollingUpgrade {
   /**
    * @throws IllegalStateException when a step has another result than the documented one
    */
-  void play(ProcessCluster started, Recovery recovers, Consumer<String> reports) throws Exception {
+  void play(ProcessCluster started, Nemesis nemesis, Recovery recovers, Consumer<String> reports)
+      throws Exception {
     cluster = started;
     nodes = started.nodes();
     recovery = recovers;
@@ -76,7 +77,7 @@ public final class RollingUpgrade {
     roll(true);
     if (Build.CURRENT.maxLevel() > oldLevel) {
       raiseLevel();
-      checkThatTheOlderBuildIsRefused();
+      checkThatTheOlderBuildIsRefused(nemesis);
     }
   }
 
@@ -166,7 +167,7 @@ public final class RollingUpgrade {
   }
 
   /** Its own directory refuses it. With an empty one, the cluster does. */
-  private void checkThatTheOlderBuildIsRefused() throws Exception {
+  private void checkThatTheOlderBuildIsRefused(Nemesis nemesis) throws Exception {
     Path data = nodes.dataOf(1);
     stop(1, false);
     Map<Path, String> before = filesIn(data);
@@ -177,6 +178,7 @@ public final class RollingUpgrade {
     requireRefusal(1, "the cluster");
     Directories.delete(data);
     Files.move(aside, data);
+    nemesis.excuseShutdown(1);
     choose(1, true);
     require(recovery.await(), "the cluster has not recovered after the refusals");
   }
