@@ -9,6 +9,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.NewPartitions;
 import io.tidemark.serialization.Serializer;
+import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -62,9 +63,16 @@ final class ScaleCommand implements Callable<Integer> {
     time.addTo(parameters);
     cluster.addTo(parameters);
     BenchCluster.NodeOptions withMetrics =
-        (nodes, id) -> {
-          nodes.withHttp();
-          return List.of();
+        new BenchCluster.NodeOptions() {
+          @Override
+          public void prepare(NodeProcesses nodes) {
+            nodes.withHttp();
+          }
+
+          @Override
+          public List<String> of(NodeProcesses nodes, int id) {
+            return List.of();
+          }
         };
     return Runs.execute(cluster, parameters, withMetrics, bench -> new Run(bench).measure());
   }
