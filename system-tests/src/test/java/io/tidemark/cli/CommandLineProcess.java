@@ -54,6 +54,15 @@ public final class CommandLineProcess {
     return process.exitValue();
   }
 
+  /** For a long run: the time limit starts again with each report of progress. */
+  int awaitExitWhileItReports() {
+    while (process.isAlive()) {
+      int printed = error().length();
+      awaitCondition("its next line", () -> !process.isAlive() || error().length() > printed);
+    }
+    return process.exitValue();
+  }
+
   void awaitError(String text) {
     awaitCondition("'" + text + "'", () -> !process.isAlive() || error().contains(text));
   }

@@ -94,9 +94,8 @@ class UpgradeTest {
             "nodes [] run the newer one",
             "the feature level is " + (OlderBuild.LEVEL + 1),
             "refused: tidemark node: Tidemark " + OlderBuild.VERSION);
-    steps.forEach(bench::awaitError);
 
-    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertEquals(0, bench.awaitExitWhileItReports(), () -> bench.output() + bench.error());
     System.out.println(bench.error() + bench.output());
     steps.forEach(
         step ->
