@@ -78,16 +78,22 @@ final class Liveness {
     return sim.profile.hasMachines() ? sim.machines.missing() : sim.transactions.missing();
   }
 
+  private boolean hasOldLog(int node, PartitionId id) {
+    SimulatedLog log = sim.node(node).log(id);
+    return node == sim.invariants.image().nodes().survivor()
+        || log != null && log.state().endOffset() > 0;
+  }
+
   private String missingOf(PartitionId id, PartitionState state, MetadataImage image) {
     List<Integer> whole =
         state.replicas().stream()
             .filter(it -> !sim.node(it).isDamaged(id) && !sim.node(it).isDead)
             .toList();
     if (state.leader() == PartitionState.NO_LEADER) {
-      // After a forced recovery, the election may wait for each replica.
+      // After a forced recovery, the election waits for each replica if all others are empty.
       boolean unclean =
           state.uncleanEpoch() > state.leaderEpoch()
-              ? whole.equals(state.replicas())
+              ? whole.equals(state.replicas()) || whole.stream().anyMatch(it -> hasOldLog(it, id))
               : image.topicsById().get(id.topicId()).config().uncleanLeaderElection();
       boolean hopeless =
           whole.stream()

@@ -342,6 +342,8 @@ final class Node {
       incarnation++;
       quorum = null;
       broker = null;
+      // Also the writes to logs that were erased meanwhile, which nobody abandons.
+      writingSince.clear();
       sim.invariants.ended(this);
     }
   }
