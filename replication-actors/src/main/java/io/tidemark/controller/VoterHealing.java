@@ -64,7 +64,8 @@ final class VoterHealing {
               "Node %d is a voter now%s"
                   .formatted(id, old == id ? "" : ", in place of node " + old)));
     } else if (votes) {
-      return Optional.of(new VoterChange.Remove(old));
+      // A lost successor leaves again, because the others may be no majority without the old voter.
+      return Optional.of(new VoterChange.Remove(node.lost() ? id : old));
     } else if (oldWorks && image.nodes().of(old).stays()) {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {

@@ -112,6 +112,11 @@ class SimulationTest {
   }
 
   @Test
+  void a_successor_that_dies_before_the_old_voter_is_removed_gives_its_vote_up() {
+    isWell(run(1798319801016541L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
