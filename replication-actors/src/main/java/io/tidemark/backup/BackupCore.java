@@ -9,11 +9,14 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BackupTaskState;
 import io.tidemark.protocol.ReplicaResponse;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -23,6 +26,10 @@ import java.util.function.Supplier;
 public final class BackupCore {
 
   private static final int MAX_CALLS = 32;
+
+  /** Of listings, and of checks. Each can block one of the 16 threads that backups need, too. */
+  private static final int MAX_READS = 4;
+
   private static final int PAGE = 1_000;
 
   /** A client that has not asked for so long is gone. */
@@ -34,7 +41,7 @@ public final class BackupCore {
         Answers.running(new BackupProgress("listing the backups", 0, 0));
   }
 
-  private record Call(Supplier<ControllerResponse> answer, long askedAt) {}
+  private record Call(BackupTask.Kind kind, Supplier<ControllerResponse> answer, long askedAt) {}
 
   private final BackupPort port;
   private final Rounds rounds;
@@ -42,17 +49,22 @@ public final class BackupCore {
   private final Restores restores;
   private final Map<UUID, Call> calls = new LinkedHashMap<>();
 
-  /** The lists and checks that run or wait. An equal check joins them. */
-  private final Map<BackupTask, Work> reads = new LinkedHashMap<>();
+  /** The checks that run or wait. An equal check joins them. */
+  private final Map<BackupTask, Work> checks = new LinkedHashMap<>();
+
+  /**
+   * The stores that are being listed, each with its next listing if a call waits for one. A listing
+   * that has begun may lack a backup that a new caller has just taken.
+   */
+  private final Map<String, Optional<Work>> listings = new LinkedHashMap<>();
 
   private final Deque<Runnable> afterExpiry = new ArrayDeque<>();
-  private long lists;
 
   public BackupCore(BackupSettings settings, BackupPort port) {
     this.port = port;
     this.rounds = new Rounds(port);
     this.restores = new Restores(port, rounds, settings);
-    this.cuts = new Cuts(port, rounds, settings, () -> reads.isEmpty() && restores.isIdle());
+    this.cuts = new Cuts(port, rounds, settings, () -> checks.isEmpty() && restores.isIdle());
   }
 
   /** Starts or joins a task, and says how far it has come. */
@@ -62,47 +74,65 @@ public final class BackupCore {
       return restores.answer(request.id(), task);
     }
     Call known = calls.remove(request.id());
-    if (known == null && reads.size() >= MAX_CALLS) {
+    Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
+    if (answer == null) {
       return new ControllerResponse.Failed(
           ErrorCode.REQUEST_TIMED_OUT,
-          "%d tasks already read backups; try again later".formatted(MAX_CALLS));
+          "%d other stores are being read; try again later".formatted(MAX_READS));
     }
-    Supplier<ControllerResponse> answer = known != null ? known.answer() : start(task);
     if (calls.size() >= MAX_CALLS) {
-      calls.remove(calls.keySet().iterator().next());
+      forgetOneCall();
     }
-    calls.put(request.id(), new Call(answer, port.nowMs()));
+    calls.put(request.id(), new Call(task.kind(), answer, port.nowMs()));
     return pageOf(answer.get(), request.after());
   }
 
+  /** A forgotten call begins again. Lists go first, because they need the fewest rights. */
+  private void forgetOneCall() {
+    calls.remove(
+        calls.keySet().stream()
+            .min(Comparator.comparing(id -> calls.get(id).kind() != BackupTask.Kind.LIST))
+            .orElseThrow());
+  }
+
+  /** Returns null if too many stores are being read. */
   private Supplier<ControllerResponse> start(BackupTask task) {
     if (task.kind() == BackupTask.Kind.TAKE) {
       return cuts.take();
     }
-    // A list that has begun may lack a backup that this client has just taken.
-    BackupTask key =
-        task.kind() == BackupTask.Kind.LIST
-            ? new BackupTask(task.kind(), task.url(), null, ++lists, "", "")
-            : task;
-    Work work = reads.get(key);
-    if (work == null) {
-      work = new Work();
-      reads.put(key, work);
-      if (task.kind() == BackupTask.Kind.LIST) {
-        list(key);
-      } else {
-        afterExpiry.add(() -> verify(key, new Verification()));
-      }
-    }
-    Work joined = work;
-    return () -> joined.answer;
+    Work work = task.kind() == BackupTask.Kind.LIST ? joinListing(task.url()) : joinCheck(task);
+    return work == null ? null : () -> work.answer;
   }
 
-  private void list(BackupTask task) {
+  private Work joinListing(String url) {
+    if (listings.containsKey(url)) {
+      Work next = listings.get(url).orElseGet(Work::new);
+      listings.put(url, Optional.of(next));
+      return next;
+    }
+    return listings.size() < MAX_READS ? list(url, new Work()) : null;
+  }
+
+  private Work joinCheck(BackupTask task) {
+    if (!checks.containsKey(task) && checks.size() < MAX_READS) {
+      checks.put(task, new Work());
+      afterExpiry.add(() -> verify(task, new Verification()));
+    }
+    return checks.get(task);
+  }
+
+  private Work list(String url, Work work) {
+    listings.put(url, Optional.empty());
+    Consumer<ControllerResponse> ended =
+        answer -> {
+          work.answer = answer;
+          listings.remove(url).ifPresent(next -> list(url, next));
+        };
     port.offload(
-        catalogs -> catalogs.at(task.url()).list(),
-        all -> reads.remove(task).answer = Answers.done(all, all.size()),
-        failure -> reads.remove(task).answer = Answers.failed(failure));
+        catalogs -> catalogs.at(url).list(),
+        all -> ended.accept(Answers.done(all, all.size())),
+        failure -> ended.accept(Answers.failed(failure)));
+    return work;
   }
 
   private void verify(BackupTask task, Verification check) {
@@ -110,15 +140,15 @@ public final class BackupCore {
         catalogs -> check.step(catalogs.at(task.url())),
         ended -> {
           if (ended) {
-            reads.remove(task).answer =
+            checks.remove(task).answer =
                 new BackupTaskState(
                     ErrorCode.NONE, true, check.progress(), List.of(), check.result());
           } else {
-            reads.get(task).answer = Answers.running(check.progress());
+            checks.get(task).answer = Answers.running(check.progress());
             verify(task, check);
           }
         },
-        failure -> reads.remove(task).answer = Answers.failed(failure));
+        failure -> checks.remove(task).answer = Answers.failed(failure));
   }
 
   private static ControllerResponse pageOf(ControllerResponse answer, Backup after) {

@@ -35,6 +35,9 @@ final class Cuts {
   private static final long MAX_CHECK_PAUSE_MS = 10_000;
   private static final long MAX_EXPIRY_PAUSE_MS = 3_600_000;
 
+  /** The longest time in which new backups rely on old objects without a look at them. */
+  private static final long LIST_ALL_INTERVAL_MS = 3_600_000;
+
   private final BackupPort port;
   private final Rounds rounds;
   private final BackupSettings settings;
@@ -47,6 +50,7 @@ final class Cuts {
   private boolean reporting;
   private long cutAt;
   private long checkAt;
+  private long listAllAt;
   private long expireAt;
   private long reportAt;
 
@@ -182,6 +186,10 @@ final class Cuts {
     PendingCut newest = cuts.get(cuts.size() - 1);
     Cut known = last;
     MetadataImage image = port.image();
+    boolean listsAll = isUrgent() || port.nowMs() >= listAllAt;
+    if (listsAll) {
+      cuts.forEach(PendingCut::listAll);
+    }
     checking = true;
     port.offload(
         catalogs -> {
@@ -194,7 +202,7 @@ final class Cuts {
           }
           return new Checked(before, complete, newest.missing());
         },
-        result -> checked(result, newest),
+        result -> checked(result, cuts, listsAll),
         failure -> {
           storeFailed(failure.getMessage());
           pause();
@@ -214,7 +222,8 @@ final class Cuts {
     }
   }
 
-  private void checked(Checked result, PendingCut newest) {
+  private void checked(Checked result, List<PendingCut> cuts, boolean listedAll) {
+    PendingCut newest = cuts.get(cuts.size() - 1);
     last = result.before();
     PendingCut complete = result.complete();
     if (complete != null) {
@@ -222,11 +231,22 @@ final class Cuts {
       pending.removeIf(it -> it.attempt <= complete.attempt);
       last = complete.cut;
       completed = complete.attempt;
+      listAllAt = listedAll ? port.nowMs() + LIST_ALL_INTERVAL_MS : listAllAt;
       status =
           new BackupStatus(
               status.sinceMs(), last.backup().timeMs(), status.overdueMs(), complete.holdMs, "");
     }
-    if (isUrgent() && newest.attempt >= wanted && !result.missing().isEmpty()) {
+    // A later cut may also wait for uploads, which hides the loss.
+    PendingCut damaged =
+        cuts.stream()
+            .filter(it -> it.attempt > completed && it.lost() != null)
+            .findFirst()
+            .orElse(null);
+    if (damaged != null) {
+      listAllAt = port.nowMs();
+      storeFailed(damaged.lost() + ". The leader uploads it again if it still has the records");
+      upload(damaged.cut, damaged.missing().subList(0, 1));
+    } else if (isUrgent() && newest.attempt >= wanted && !result.missing().isEmpty()) {
       upload(newest.cut, result.missing());
     } else {
       pause();
@@ -269,8 +289,8 @@ final class Cuts {
               .filter(it -> it.error() == ErrorCode.NONE && !it.message().isEmpty())
               .findFirst()
               .ifPresent(it -> storeFailed(it.message()));
-          checking = false;
-          checkAt = port.nowMs() + settings.roundMs(asked.size()) / 2;
+          pause();
+          checkAt = isUrgent() ? port.nowMs() + settings.roundMs(asked.size()) / 2 : checkAt;
         });
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.backup;
 
 import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.Cover;
 import io.tidemark.archive.LogRange;
 import io.tidemark.archive.PartitionFolder;
 import io.tidemark.cut.Catalog;
@@ -28,6 +29,10 @@ final class PendingCut {
   final long holdMs;
 
   private final Deque<PartitionId> missing;
+  private boolean listsAll;
+
+  /** Names the records of an earlier backup that the store has lost; null for none. */
+  private String lost;
 
   PendingCut(Cut cut, long attempt, long holdMs) {
     this.holdMs = holdMs;
@@ -41,6 +46,19 @@ final class PendingCut {
     return List.copyOf(missing);
   }
 
+  String lost() {
+    return lost;
+  }
+
+  /** From now on, the cut does not trust that the objects of the last backup still exist. */
+  void listAll() {
+    if (!listsAll) {
+      listsAll = true;
+      missing.clear();
+      missing.addAll(cut.partitions().keySet());
+    }
+  }
+
   /**
    * Writes the cut if it is complete, and returns whether it was. Blocks.
    *
@@ -50,6 +68,7 @@ final class PendingCut {
    * @param last the last complete cut; null for none
    */
   boolean complete(Catalog catalog, Cut last, MetadataImage now) {
+    lost = null;
     for (; !missing.isEmpty(); missing.remove()) {
       PartitionId id = missing.peek();
       PartitionFolder folder = catalog.folder(cut.backup().clusterId(), id);
@@ -62,6 +81,7 @@ final class PendingCut {
           || last != null && last.metadata().topicsById().containsKey(id.topicId())) {
         return false;
       }
+      lost = null;
       Map<PartitionId, Cut.Part> others = new LinkedHashMap<>(cut.partitions());
       others.keySet().removeIf(it -> it.topicId().equals(id.topicId()));
       cut = new Cut(cut.backup(), cut.metadata(), others);
@@ -70,10 +90,19 @@ final class PendingCut {
     return true;
   }
 
-  private static boolean isStored(LogRange range, Cut.Part before, PartitionFolder folder) {
-    return range.start() == range.end()
-        || before != null && continues(before.range(), range, folder)
-        || ArchivedLog.list(folder).cover(range).isComplete();
+  private boolean isStored(LogRange range, Cut.Part before, PartitionFolder folder) {
+    if (range.start() == range.end()) {
+      return true;
+    }
+    boolean wasStored = before != null && continues(before.range(), range, folder);
+    if (wasStored && !listsAll) {
+      return true;
+    }
+    Cover cover = ArchivedLog.list(folder).cover(range);
+    if (wasStored && !cover.isComplete()) {
+      lost = folder.lacks(cover.firstMissingFrom(cover.start())).getMessage();
+    }
+    return cover.isComplete();
   }
 
   /** Lists only the objects after a stored range, and nothing for an idle partition. */

@@ -153,6 +153,9 @@ final class PartitionLeaderCore implements Role.Active {
     }
     String failure = "";
     if (request.kind() == BackupRequest.Kind.UPLOAD) {
+      if (uploads != null) {
+        uploads.isMissedUpTo(request.value(), step.now());
+      }
       uploadUpTo(request.value(), step);
       failure =
           uploads == null

@@ -313,7 +313,7 @@ public class ReplicaCore {
       report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
     } else if (view.restore().source() != null) {
       RestoringCore restoring =
-          new RestoringCore(view.restore().source(), writer, throttle.turns(), nextRequestId);
+          new RestoringCore(view.restore().source(), writer, throttle.restores(), nextRequestId);
       role = restoring;
       restoring.timePassed(step);
     } else {

@@ -14,8 +14,7 @@ import io.tidemark.replication.Step;
 
 /**
  * Fills a replica's log from a backup while its partition has no leader. It reads the next event
- * while the disk writes the last one, and retries each failure. Replicas take turns, as they do
- * when they catch up.
+ * while the disk writes the last one, and retries each failure. A node's replicas take turns.
  */
 final class RestoringCore implements Role.Active {
 

@@ -93,6 +93,13 @@ final class Uploads {
     wanted = Math.max(wanted, offset);
   }
 
+  /** The controller misses records below this offset. If they were uploaded, an object is lost. */
+  void isMissedUpTo(long offset, long now) {
+    if (offset <= archivedOffset()) {
+      listAt = Math.min(listAt, now);
+    }
+  }
+
   /** Follows each input of the leader. */
   void advance(TopicRules topic, Step step) {
     if (!leader.isStarted()) {

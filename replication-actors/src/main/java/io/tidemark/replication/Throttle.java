@@ -12,6 +12,8 @@ import java.util.function.LongFunction;
  * @param fromLeaders limits data that the node's followers receive
  * @param turns limits how many followers that are far behind fetch at the same time
  * @param nearTurns the same limit for followers that lack only a little
+ * @param restores the same limit for replicas that read a backup. A store that hangs must not take
+ *     the followers' turns
  * @param cleaning limits the cleaning passes
  * @param moves limits data that the new replicas of moving partitions receive, as a part of {@code
  *     fromLeaders}
@@ -22,6 +24,7 @@ public record Throttle(
     TokenBucket fromLeaders,
     CatchUpScheduler turns,
     CatchUpScheduler nearTurns,
+    CatchUpScheduler restores,
     CleanerTurn cleaning,
     TokenBucket moves,
     RetryPacer retries) {
@@ -35,6 +38,7 @@ public record Throttle(
         fromLeaders,
         turns,
         nearTurns,
+        new CatchUpScheduler(1),
         new CleanerTurn(CleanerSizes.DEFAULT),
         new TokenBucket(0),
         new RetryPacer());
@@ -42,12 +46,14 @@ public record Throttle(
 
   /** Returns the same limits with another turn for cleaning passes. */
   public Throttle with(CleanerTurn other) {
-    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, other, moves, retries);
+    return new Throttle(
+        toFollowers, fromLeaders, turns, nearTurns, restores, other, moves, retries);
   }
 
   /** Returns the same limits with another pace for retries. */
   public Throttle with(RetryPacer other) {
-    return new Throttle(toFollowers, fromLeaders, turns, nearTurns, cleaning, moves, other);
+    return new Throttle(
+        toFollowers, fromLeaders, turns, nearTurns, restores, cleaning, moves, other);
   }
 
   /** The limits for a replica that a move adds. */
@@ -65,7 +71,7 @@ public record Throttle(
             return Math.max(fromLeaders.opensAt(now), moves.opensAt(now));
           }
         };
-    return new Throttle(toFollowers, both, turns, nearTurns, cleaning, moves, retries);
+    return new Throttle(toFollowers, both, turns, nearTurns, restores, cleaning, moves, retries);
   }
 
   /** Maximum number of turns. Each one can have two answers of 1 MiB in transit to the node. */
@@ -101,6 +107,7 @@ public record Throttle(
         bucket.apply(bytesPerSecond),
         scheduler.apply(turns),
         scheduler.apply(NEAR_TURNS),
+        scheduler.apply(MAX_TURNS),
         new CleanerTurn(CleanerSizes.DEFAULT),
         bucket.apply(0),
         new RetryPacer());

@@ -11,17 +11,12 @@ import io.tidemark.common.Backup;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.Decision;
-import io.tidemark.controller.MetadataBatchBuilder;
 import io.tidemark.cut.Catalog;
-import io.tidemark.cut.Catalogs;
 import io.tidemark.cut.Cut;
 import io.tidemark.log.LeaderEpochs;
-import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.BackupRequest.Kind;
 import io.tidemark.protocol.BackupResponse;
-import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
@@ -30,19 +25,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** A controller with two partitions, whose leaders answer as the test says. */
-class CutAttemptTest implements BackupPort {
+class CutAttemptTest extends QuietPort {
 
   private static final UUID TOPIC = new UUID(1, 1);
 
   private final Rounds rounds = new Rounds(this);
   private final Map<Long, BackupRequest> asked = new LinkedHashMap<>();
-  private MetadataImage image = MetadataImage.EMPTY;
-  private long nowMs;
   private Cut cut;
   private String failure;
 
@@ -155,41 +146,7 @@ class CutAttemptTest implements BackupPort {
   }
 
   @Override
-  public MetadataImage image() {
-    return image;
-  }
-
-  @Override
-  public int voters() {
-    return 1;
-  }
-
-  @Override
-  public long nowMs() {
-    return nowMs;
-  }
-
-  @Override
-  public long wallClockMs() {
-    return nowMs;
-  }
-
-  @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
     asked.put(requestId, (BackupRequest) request);
   }
-
-  @Override
-  public void decide(Decision decision, Consumer<ControllerResponse> answer) {
-    answer.accept(decision.decide(new MetadataBatchBuilder(image)));
-  }
-
-  @Override
-  public <T> void offload(
-      Function<Catalogs, T> work, Consumer<T> done, Consumer<RuntimeException> failed) {
-    throw new AssertionError("an attempt needs no store");
-  }
-
-  @Override
-  public void report(boolean warning, String message) {}
 }

@@ -75,6 +75,7 @@ final class BrokerShell {
             new TokenBucket(bytes),
             new CatchUpScheduler(sim.shape.catchUps()),
             new CatchUpScheduler(sim.shape.catchUps()),
+            new CatchUpScheduler(sim.shape.catchUps()),
             new CleanerTurn(sim.compaction.sizes()),
             new TokenBucket(0),
             new RetryPacer());

@@ -253,6 +253,24 @@ class BackupTest {
   }
 
   @Test
+  void a_new_backup_names_a_lost_object_and_completes_when_it_is_uploaded_again()
+      throws IOException {
+    source.createTopic("ledger", 1);
+    UUID id = await(source.client().admin().describeTopic("ledger")).topicId();
+    write(source, "ledger", "entry");
+    await(backups.take(progress -> {}));
+
+    Files.delete(objectsOf(store, id).get(0));
+
+    assertFails(backups.take(progress -> {}), "offset 0 in", id + "-0", "is missing");
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .until(() -> await(backups.take(progress -> {})) != null);
+    assertEquals(List.of(), await(backups.verify("", progress -> {})).problems());
+  }
+
+  @Test
   @Tag("long")
   void a_cluster_with_offsets_or_state_is_not_empty() {
     try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {

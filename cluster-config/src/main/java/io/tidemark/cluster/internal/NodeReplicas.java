@@ -4,6 +4,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import io.tidemark.archive.ObjectStores;
+import io.tidemark.archive.SharedStore;
 import io.tidemark.backup.actor.BackupActor;
 import io.tidemark.backup.actor.BackupStores;
 import io.tidemark.channel.DataChannels;
@@ -11,6 +12,7 @@ import io.tidemark.controller.actor.ControllerReplica;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.RuntimeSettings;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.replica.actor.LocalReplicas;
@@ -25,6 +27,7 @@ import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -33,6 +36,7 @@ import java.util.UUID;
 final class NodeReplicas {
   private static final String QUORUM_JOURNAL = "tidemark.journal.quorum";
   private static final String SNAPSHOTS = "tidemark.log-snapshot-store";
+  private static final Duration ANNOUNCE_INTERVAL = Duration.ofSeconds(2);
 
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
@@ -66,15 +70,28 @@ final class NodeReplicas {
         settings.archive() == null
             ? null
             : new NodeArchive(
-                ObjectStores.open(settings.archive().url(), system.settings().config()),
+                new SharedStore(
+                    ObjectStores.open(settings.archive().url(), system.settings().config()),
+                    settings.brokerId(),
+                    () -> view.image().clusterId(),
+                    () -> hasOtherNodes(view.image(), settings.brokerId())),
                 settings.archive(),
                 () -> view.image().clusterId());
     if (archive != null) {
       system.classicSystem().registerOnTermination((Runnable) archive::close);
+      system
+          .scheduler()
+          .scheduleWithFixedDelay(
+              ANNOUNCE_INTERVAL, ANNOUNCE_INTERVAL, archive::announce, system.executionContext());
     }
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
     this.throttle =
         SharedThrottle.at(settings.throttledRate(), Runtime.getRuntime().availableProcessors());
+  }
+
+  private static boolean hasOtherNodes(MetadataImage image, int self) {
+    return image.brokers().keySet().stream()
+        .anyMatch(id -> id != self && image.nodes().of(id).mode() != NodeState.Mode.NO_STORAGE);
   }
 
   PeerRequests peers() {
@@ -141,8 +158,7 @@ final class NodeReplicas {
   Behavior<ReplicaMessage> start(
       String address, NodeDirectory directory, ActorRef<BrokerMessage> broker) {
     BackupStores stores =
-        new BackupStores(
-            settings.archive() == null ? "" : settings.archive().url(), system.settings().config());
+        new BackupStores(archive == null ? null : archive.store(), system.settings().config());
     system.getWhenTerminated().thenRun(stores::close);
     BackupActor.Setup backups = new BackupActor.Setup(settings.backup(), stores, peers);
     PartitionReplica.Node replicas =

@@ -20,7 +20,6 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.replica.actor.BackgroundLog;
-import io.tidemark.replica.actor.BackupReads;
 import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
@@ -139,7 +138,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
     getContext()
         .getSystem()
         .dispatchers()
-        .lookup(DispatcherSelector.fromConfig(BackupReads.DISPATCHER))
+        .lookup(DispatcherSelector.fromConfig("tidemark.backup-dispatcher"))
         .execute(
             () -> {
               try {

@@ -1,6 +1,7 @@
 package io.tidemark.backup.actor;
 
 import com.typesafe.config.Config;
+import io.tidemark.archive.ObjectStore;
 import io.tidemark.archive.ObjectStores;
 import io.tidemark.backup.BackupSettings;
 import io.tidemark.cut.Catalog;
@@ -18,7 +19,7 @@ public final class BackupStores implements Catalogs, AutoCloseable {
 
   private record Read(String url, Cut cut) {}
 
-  private final String ownUrl;
+  private final ObjectStore own;
   private final Config config;
   private final Map<String, Catalog> open = new LinkedHashMap<>();
   private final Object reading = new Object();
@@ -27,25 +28,27 @@ public final class BackupStores implements Catalogs, AutoCloseable {
   private SoftReference<Read> last = new SoftReference<>(null);
 
   /**
-   * @param ownUrl empty while backups are off
+   * @param own null while backups are off. The caller closes it
    */
-  public BackupStores(String ownUrl, Config config) {
-    this.ownUrl = ownUrl;
+  public BackupStores(ObjectStore own, Config config) {
+    this.own = own;
     this.config = config;
   }
 
   @Override
   public synchronized Catalog at(String url) {
-    String key = url.isEmpty() ? ownUrl : url;
-    if (key.isEmpty()) {
+    if (url.isEmpty() && own == null) {
       throw new IllegalArgumentException(BackupSettings.NO_STORE);
     }
+    if (url.isEmpty()) {
+      return new Catalog(own);
+    }
     Catalog catalog =
-        open.containsKey(key) ? open.remove(key) : new Catalog(ObjectStores.open(key, config));
+        open.containsKey(url) ? open.remove(url) : new Catalog(ObjectStores.open(url, config));
     if (open.size() == MAX_OPEN) {
       open.remove(open.keySet().iterator().next()).store().close();
     }
-    open.put(key, catalog);
+    open.put(url, catalog);
     return catalog;
   }
 

@@ -14,7 +14,7 @@ import io.tidemark.wire.ReplicaMessage;
 /** Reads a backup for one replica, on threads that may wait for a store. */
 public final class BackupReads {
 
-  public static final String DISPATCHER = "tidemark.backup-dispatcher";
+  private static final String DISPATCHER = "tidemark.restore-dispatcher";
 
   record Read(ReplicaInput.BackupRead input)
       implements ReplicaMessage.Local, DeadLetterSuppression {}

@@ -6,6 +6,7 @@ import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.archive.PartitionFolder;
 import io.tidemark.archive.ReadCache;
 import io.tidemark.archive.RemoteLog;
+import io.tidemark.archive.SharedStore;
 import io.tidemark.protocol.PartitionId;
 import java.time.Duration;
 import java.util.UUID;
@@ -28,17 +29,18 @@ public final class NodeArchive implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(15);
 
-  private final ObjectStore store;
+  private final SharedStore store;
   private final ArchiveSettings settings;
   private final Supplier<UUID> clusterId;
   private final ThreadPoolExecutor uploads = pool("tidemark-upload", 4, 100_000);
   private final ThreadPoolExecutor reads = pool("tidemark-remote-read", 8, 1_000);
   private final ReadCache cache = new ReadCache(it -> run(reads, READ_TIMEOUT, it), CACHE_BYTES);
+  private volatile CompletableFuture<?> announcing = CompletableFuture.completedFuture(null);
 
   /**
    * @param clusterId returns null until this node has metadata
    */
-  public NodeArchive(ObjectStore store, ArchiveSettings settings, Supplier<UUID> clusterId) {
+  public NodeArchive(SharedStore store, ArchiveSettings settings, Supplier<UUID> clusterId) {
     this.store = store;
     this.settings = settings;
     this.clusterId = clusterId;
@@ -63,6 +65,16 @@ public final class NodeArchive implements AutoCloseable {
 
   public ObjectStore store() {
     return store;
+  }
+
+  /**
+   * Shows the other nodes that this one uses the store. Call it regularly, from one thread: a node
+   * that leads nothing makes no other call. Uploads report the store's failures.
+   */
+  public void announce() {
+    if (announcing.isDone()) {
+      announcing = upload(store::announce);
+    }
   }
 
   ArchiveSettings settings() {

@@ -1,0 +1,130 @@
+package io.tidemark.archive;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A node's own store, which must be the one that the other nodes use. Without its mount, or with
+ * another bucket, a leader would upload where no other node can read. The replicas of a tiered
+ * topic would then delete their copies.
+ *
+ * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. Writes and listings of the
+ * cluster's folder fail unless the store has such an object of another node.
+ */
+public final class SharedStore implements ObjectStore {
+  private static final long FIRST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(20);
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final ObjectStore store;
+  private final int self;
+  private final Supplier<UUID> clusterId;
+  private final BooleanSupplier hasOtherNodes;
+
+  /** Never set for a directory, because a mount can end at any time. */
+  private volatile boolean isShared;
+
+  /** Nodes that start together need a moment to write their objects. */
+  private volatile boolean waits = true;
+
+  /**
+   * @param clusterId returns null until this node has metadata
+   * @param hasOtherNodes whether the metadata has another node with storage
+   */
+  public SharedStore(
+      ObjectStore store, int self, Supplier<UUID> clusterId, BooleanSupplier hasOtherNodes) {
+    this.store = store;
+    this.self = self;
+    this.clusterId = clusterId;
+    this.hasOtherNodes = hasOtherNodes;
+  }
+
+  /**
+   * Writes this node's object if it is missing, unless the node is alone. Blocks.
+   *
+   * @return whether the store has the object of another node
+   */
+  public boolean announce() {
+    UUID cluster = clusterId.get();
+    if (isShared || cluster == null || !hasOtherNodes.getAsBoolean()) {
+      return isShared;
+    }
+    String own = cluster + "/nodes/" + self;
+    List<String> nodes = store.list(cluster + "/nodes/", "", Integer.MAX_VALUE);
+    if (!nodes.contains(own)) {
+      store.put(own, List.of());
+    }
+    boolean hasOther = nodes.stream().anyMatch(it -> !it.equals(own));
+    isShared = hasOther && !(store instanceof DirectoryStore);
+    return hasOther;
+  }
+
+  private void requireShared(String name) {
+    if (!name.startsWith(clusterId.get() + "/") || !hasOtherNodes.getAsBoolean()) {
+      return;
+    }
+    long until = System.nanoTime() + FIRST_WAIT_NANOS;
+    while (!announce()) {
+      if (!waits || System.nanoTime() - until > 0) {
+        waits = false;
+        throw new ObjectStoreException(
+            ("no other node writes to the store %s of node %d. Give all nodes the same"
+                    + " tidemark.backup.url, and mount a directory on each of them")
+                .formatted(store.urlOf(""), self),
+            null);
+      }
+      LockSupport.parkNanos(LOOK_NANOS);
+    }
+    waits = false;
+  }
+
+  @Override
+  public void put(String name, List<ByteBuffer> content) {
+    requireShared(name);
+    store.put(name, content);
+    requireShared(name);
+  }
+
+  @Override
+  public List<String> list(String folder, String after, int limit) {
+    List<String> names = store.list(folder, after, limit);
+    requireShared(folder);
+    return names;
+  }
+
+  @Override
+  public void copy(String from, String to) {
+    requireShared(to);
+    store.copy(from, to);
+    requireShared(to);
+  }
+
+  @Override
+  public ByteBuffer get(String name, long position, int maxBytes) {
+    return store.get(name, position, maxBytes);
+  }
+
+  @Override
+  public List<String> folders(String folder) {
+    return store.folders(folder);
+  }
+
+  @Override
+  public void delete(String name) {
+    store.delete(name);
+  }
+
+  @Override
+  public String urlOf(String name) {
+    return store.urlOf(name);
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

@@ -1,0 +1,57 @@
+package io.tidemark.archive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SharedStoreTest {
+  private static final UUID CLUSTER = new UUID(1, 1);
+  private static final String FOLDER = CLUSTER + "/orders-0/";
+
+  @TempDir Path disk;
+
+  private SharedStore storeOf(int node, boolean hasOtherNodes) {
+    return new SharedStore(
+        new DirectoryStore(disk.resolve("mount")), node, () -> CLUSTER, () -> hasOtherNodes);
+  }
+
+  @Test
+  void a_node_whose_mount_has_ended_neither_uploads_nor_lists_until_it_is_back()
+      throws IOException {
+    SharedStore store = storeOf(1, true);
+    storeOf(2, true).announce();
+    store.put(FOLDER + "first", List.of());
+
+    Files.move(disk.resolve("mount"), disk.resolve("server"));
+    var failure =
+        assertThrows(ObjectStoreException.class, () -> store.put(FOLDER + "second", List.of()));
+    assertThrows(ObjectStoreException.class, () -> store.list(FOLDER, "", 10));
+    assertFalse(Files.exists(disk.resolve("mount").resolve(FOLDER)));
+    Files.move(disk.resolve("mount"), disk.resolve("hidden"));
+    Files.move(disk.resolve("server"), disk.resolve("mount"));
+
+    assertTrue(failure.getMessage().contains("mount a directory"), failure::toString);
+    assertEquals(List.of(FOLDER + "first"), store.list(FOLDER, "", 10));
+  }
+
+  @Test
+  void a_single_node_needs_no_other_one() {
+    storeOf(1, false).put(FOLDER + "first", List.of());
+
+    assertEquals(List.of(FOLDER + "first"), storeOf(1, false).list(FOLDER, "", 10));
+  }
+
+  @Test
+  void the_folders_of_other_clusters_can_always_be_read() {
+    assertEquals(List.of(), storeOf(1, true).list(new UUID(2, 2) + "/cuts/", "", 10));
+  }
+}

@@ -1,0 +1,61 @@
+package io.tidemark.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.archive.MemoryStore;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.cut.Catalog;
+import io.tidemark.cut.Catalogs;
+import io.tidemark.protocol.BackupTask;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse.BackupTaskState;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** A controller whose store answers only when the test says so. */
+class BackupCoreTest extends QuietPort {
+  private final Deque<Runnable> storeCalls = new ArrayDeque<>();
+  private final BackupCore core =
+      new BackupCore(new BackupSettings(true, 1_000, 1_000, 1_000, 200), this);
+
+  @Override
+  public <T> void offload(
+      Function<Catalogs, T> work, Consumer<T> done, Consumer<RuntimeException> failed) {
+    storeCalls.add(() -> done.accept(work.apply(url -> new Catalog(new MemoryStore()))));
+  }
+
+  private BackupTaskState ask(int call, BackupTask.Kind kind) {
+    BackupTask task = new BackupTask(kind, "", null, 0, "", "");
+    return (BackupTaskState)
+        core.asked(new ControllerRequest.RunBackupTask(new UUID(0, call), task, null));
+  }
+
+  @Test
+  void repeated_lists_take_one_thread_and_leave_room_for_a_backup() {
+    for (int call = 1; call <= 1_000; call++) {
+      ask(call, BackupTask.Kind.LIST);
+    }
+
+    assertEquals(1, storeCalls.size());
+    assertEquals(ErrorCode.NONE, ask(0, BackupTask.Kind.TAKE).error());
+  }
+
+  @Test
+  void a_list_is_answered_only_by_a_listing_that_began_after_it() {
+    ask(1, BackupTask.Kind.LIST);
+    ask(2, BackupTask.Kind.LIST);
+
+    storeCalls.remove().run();
+    assertTrue(ask(1, BackupTask.Kind.LIST).done());
+    assertFalse(ask(2, BackupTask.Kind.LIST).done());
+    storeCalls.remove().run();
+
+    assertTrue(ask(2, BackupTask.Kind.LIST).done());
+  }
+}
