@@ -199,6 +199,10 @@ final class OperationFaults {
       if (node != survivor && node.id > 1 && salt.happens(0.3)) {
         node.wipe();
       }
+      if (node != survivor && node.metadata().state().endOffset() == 0) {
+        // The survivor may not know that this directory ever had more, and no ISR counts any more.
+        node.forgotten();
+      }
       sim.faults.restartAfter(node, salt.below(300 * MS));
     }
     SimulatedLog log = survivor.metadata();
