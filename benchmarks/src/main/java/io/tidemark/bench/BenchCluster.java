@@ -11,6 +11,7 @@ import io.tidemark.cli.local.Progress;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.testkit.processes.NodeProcesses;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -208,6 +209,20 @@ final class BenchCluster {
     throw new IllegalStateException(
         "node %d does not tell what it has counted; %,d MB are free below %s"
             .formatted(id, Files.getFileStore(dir).getUsableSpace() / 1_000_000, dir.getParent()));
+  }
+
+  /** The size of a node's files that have this text in their paths. */
+  long diskBytesOf(int id, String text) {
+    return sizeOf(nodes.dataOf(id).toFile(), text);
+  }
+
+  /** A file that was just deleted counts as empty. */
+  private static long sizeOf(File file, String text) {
+    File[] children = file.listFiles();
+    if (children == null) {
+      return file.getPath().contains(text) ? file.length() : 0;
+    }
+    return List.of(children).stream().mapToLong(it -> sizeOf(it, text)).sum();
   }
 
   /** The metrics of a node with a management port, in the format of Prometheus. */

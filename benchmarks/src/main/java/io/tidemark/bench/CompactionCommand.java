@@ -5,7 +5,6 @@ import static io.tidemark.cli.local.BlockingCalls.await;
 import io.tidemark.cli.local.ReplicaContent;
 import io.tidemark.client.CompactionResult;
 import io.tidemark.client.TopicDescription;
-import java.io.File;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,8 +113,7 @@ final class CompactionCommand implements Callable<Integer> {
     while (System.nanoTime() < until) {
       bench.pauseUntil(System.nanoTime() + LOOK_NANOS);
       for (int id : BenchCluster.IDS) {
-        File data = bench.nodes().dataOf(id).toFile();
-        largest = Math.max(largest, sizeOf(data, topic.topicId().toString()));
+        largest = Math.max(largest, bench.diskBytesOf(id, topic.topicId().toString()));
       }
     }
     bench.progress().report("largest size on a node: %,.1f MB".formatted(largest / MB));
@@ -126,15 +124,6 @@ final class CompactionCommand implements Callable<Integer> {
         .add("allowedMb", "allowed, MB", allowedBytes() / MB, 1)
         .faultIf(largest > allowedBytes(), "the topic takes more disk space than allowed");
     Window.addLatencies(figures, "", "", tally.takeLatencies());
-  }
-
-  /** Sums the files with this text in their path. A file that was just deleted counts as empty. */
-  private static long sizeOf(File file, String text) {
-    File[] children = file.listFiles();
-    if (children == null) {
-      return file.getPath().contains(text) ? file.length() : 0;
-    }
-    return List.of(children).stream().mapToLong(it -> sizeOf(it, text)).sum();
   }
 
   private void measurePasses(BenchCluster bench, Tally tally, Figures figures) throws Exception {

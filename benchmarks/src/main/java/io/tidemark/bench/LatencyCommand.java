@@ -21,18 +21,20 @@ import picocli.CommandLine.Option;
           + " share."
     })
 final class LatencyCommand implements Callable<Integer> {
-  private static final String TOPIC = "latency";
   private static final int MAX_RATE = 10_000_000;
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
   @Mixin private TimeOptions time;
+  @Mixin private Turns turns;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
       description = "Records a second, to all partitions together (default: ${DEFAULT-VALUE}).")
   private int rate = 1_000;
+
+  private int topics;
 
   @Override
   public Integer call() throws Exception {
@@ -45,16 +47,18 @@ final class LatencyCommand implements Callable<Integer> {
     load.addTo(parameters);
     time.addTo(parameters);
     cluster.addTo(parameters);
-    return Runs.execute(cluster, parameters, List.of(), this::measure);
+    return Runs.execute(
+        cluster, parameters, List.of(), turns.of(cluster, parameters, this::measure));
   }
 
   private Figures measure(BenchCluster bench) throws Exception {
-    bench.createTopic(TOPIC, load.partitions());
+    String topic = "latency-" + ++topics;
+    bench.createTopic(topic, load.partitions());
     Tally tally = new Tally(load.partitions());
     InFlightLimit inFlight = load.inFlightLimit(1);
     Writer writer =
         new Writer(
-            load.target(bench.client(), TOPIC),
+            load.target(bench.client(), topic),
             tally,
             inFlight,
             SendSchedule.atRate(inFlight, rate, System.nanoTime()),
@@ -65,7 +69,8 @@ final class LatencyCommand implements Callable<Integer> {
     window.addLatencies(figures);
     window.addThroughput(figures, load.size());
     window.used().addTo(figures, window.records());
-    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
+    RecordCountCheck.of(bench, topic, tally).addTo(figures, load.acks(), tally);
+    await(bench.client().admin().deleteTopic(topic));
     return figures;
   }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
@@ -24,6 +25,7 @@ final class MachineCalls {
   static final int KEYS = 1_000;
 
   private static final long STOP_SECONDS = 120;
+  private static final int BURSTS_PER_SECOND = 10;
 
   enum Kind {
     COMMANDS,
@@ -41,9 +43,10 @@ final class MachineCalls {
   }
 
   /**
+   * @param rate the most calls a second
    * @param valueBytes of the map's values
    */
-  record Plan(Kind kind, int partitions, int inFlight, int valueBytes) {}
+  record Plan(Kind kind, int partitions, int inFlight, int rate, int valueBytes) {}
 
   final Tally tally = new Tally(1);
 
@@ -73,19 +76,27 @@ final class MachineCalls {
     return plan.kind().usesMap() ? map.topic() : BenchMachines.counters(1).topic();
   }
 
-  /** Writes each key once, and starts. */
+  /** Writes each key once, and starts. The counters may have sums from an earlier turn. */
   void start() throws Exception {
     await(
         CompletableFuture.allOf(
             IntStream.range(0, KEYS)
-                .mapToObj(key -> write(key).toCompletableFuture())
+                .mapToObj(
+                    key -> write(key).thenAccept(it -> rounds[key] = it).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new)));
     sender.setDaemon(true);
     sender.start();
   }
 
   private void send() {
+    long burstEndsAt = System.nanoTime();
+    int burst = 0;
     for (int key = 0; !stopped; key = (key + 1) % KEYS) {
+      if (++burst > plan.rate() / BURSTS_PER_SECOND) {
+        burst = 1;
+        burstEndsAt += TimeUnit.SECONDS.toNanos(1) / BURSTS_PER_SECOND;
+        LockSupport.parkNanos(burstEndsAt - System.nanoTime());
+      }
       window.acquireUninterruptibly();
       long sentAt = System.nanoTime();
       CompletionStage<Long> result = plan.kind().writes() ? write(key) : read(key);

@@ -43,6 +43,7 @@ final class MachinesCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
   @Mixin private TimeOptions time;
+  @Mixin private Turns turns;
 
   @Option(
       names = "--calls",
@@ -56,6 +57,12 @@ final class MachinesCommand implements Callable<Integer> {
       paramLabel = "N",
       description = "Calls without a reply (default: ${DEFAULT-VALUE}).")
   private int inFlight = 256;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "At most so many calls a second, in ten bursts (default: no limit).")
+  private int rate = Integer.MAX_VALUE;
 
   @Option(
       names = "--partitions",
@@ -103,6 +110,7 @@ final class MachinesCommand implements Callable<Integer> {
         List.of("commands", "queries", "puts", "gets").contains(calls),
         "--calls " + calls + "; allowed: commands, queries, puts, gets");
     cluster.require("--in-flight", inFlight, 1, 10_000);
+    cluster.require("--rate", rate, 10, Integer.MAX_VALUE);
     cluster.require("--partitions", partitions, 1, 100);
     cluster.require("--size", size, Long.BYTES, 100_000);
     cluster.require("--kills", kills, 0, 200);
@@ -121,7 +129,8 @@ final class MachinesCommand implements Callable<Integer> {
     settings.add("-Dakka.extensions.0=" + BenchMachines.class.getName());
     settings.add("-D" + BenchMachines.PARTITIONS + "=" + partitions);
     settings.add("-Xmx" + (1024 + 2 * stateMib) + "m");
-    return Runs.execute(cluster, parameters, settings, this::measure);
+    return Runs.execute(
+        cluster, parameters, settings, turns.of(cluster, parameters, this::measure));
   }
 
   private Figures measure(BenchCluster bench) throws Exception {
@@ -129,7 +138,7 @@ final class MachinesCommand implements Callable<Integer> {
     Machines machines =
         Machines.connect(bench.processes().system(), bench.nodes().clientAddresses());
     MachineCalls load =
-        new MachineCalls(machines, new MachineCalls.Plan(kind, partitions, inFlight, size));
+        new MachineCalls(machines, new MachineCalls.Plan(kind, partitions, inFlight, rate, size));
     ReplicatedMap<ByteBuffer> map = BenchMachines.map(machines, partitions);
     bench.processes().awaitInSync("machines ready", load.topic());
     fill(bench, map);
@@ -152,7 +161,15 @@ final class MachinesCommand implements Callable<Integer> {
     if (checked != null) {
       check(checked, figures);
     }
-    return figures;
+    long heap = 0;
+    long disk = 0;
+    for (int id : BenchCluster.IDS) {
+      heap = Math.max(heap, bench.processCountsOf(id, true).heapBytes());
+      disk = Math.max(disk, bench.diskBytesOf(id, ""));
+    }
+    return figures
+        .add("heapMiB", "most heap of a node at the end, MiB", heap >> 20, 0)
+        .add("diskMiB", "most disk space of a node at the end, MiB", disk >> 20, 0);
   }
 
   private void waited(int lane, long startedAt) {

@@ -23,12 +23,12 @@ import picocli.CommandLine.Option;
           + " the end, by their offsets. Each node needs disk space for all that is written."
     })
 final class ThroughputCommand implements Callable<Integer> {
-  private static final String TOPIC = "throughput";
   private static final int MAX_PRODUCERS = 16;
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
   @Mixin private TimeOptions time;
+  @Mixin private Turns turns;
 
   @Option(
       names = "--producers",
@@ -43,6 +43,8 @@ final class ThroughputCommand implements Callable<Integer> {
       description = "Writes in transactions, and commits this often (default: no transactions).")
   private int commitMs;
 
+  private int topics;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
@@ -56,11 +58,13 @@ final class ThroughputCommand implements Callable<Integer> {
     parameters.put("producers", producers);
     parameters.put("commitInterval", commitMs);
     cluster.addTo(parameters);
-    return Runs.execute(cluster, parameters, List.of(), this::measure);
+    return Runs.execute(
+        cluster, parameters, List.of(), turns.of(cluster, parameters, this::measure));
   }
 
   private Figures measure(BenchCluster bench) throws Exception {
-    bench.createTopic(TOPIC, load.partitions());
+    String topic = "throughput-" + ++topics;
+    bench.createTopic(topic, load.partitions());
     Tally tally = new Tally(load.partitions());
     List<Writer> writers = new ArrayList<>();
     for (int i = 0; i < producers; i++) {
@@ -70,7 +74,7 @@ final class ThroughputCommand implements Callable<Integer> {
       writers.add(
           new Writer(
               new Writer.Target(
-                  Producer.create(settings), TOPIC, load.size(), commitMs * 1_000_000L),
+                  Producer.create(settings), topic, load.size(), commitMs * 1_000_000L),
               tally,
               inFlight,
               SendSchedule.closedLoop(inFlight),
@@ -84,7 +88,8 @@ final class ThroughputCommand implements Callable<Integer> {
     window.addThroughput(figures, load.size());
     window.addLatencies(figures);
     window.used().addTo(figures, window.records());
-    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
+    RecordCountCheck.of(bench, topic, tally).addTo(figures, load.acks(), tally);
+    await(bench.client().admin().deleteTopic(topic));
     return figures;
   }
 }

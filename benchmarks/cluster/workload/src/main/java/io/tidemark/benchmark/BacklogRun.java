@@ -1,8 +1,5 @@
 package io.tidemark.benchmark;
 
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
@@ -24,21 +21,15 @@ final class BacklogRun {
     this.peer = peer;
   }
 
-  /** Prints one measurement, or with turns one for each line of standard input. */
-  static void run(String contestant, Plan plan, Peer peer, Nodes nodes) throws Exception {
+  static void prepare(Plan plan, Peer peer, Nodes nodes) throws Exception {
     new BacklogRun(plan, peer).write();
     if (plan.restart) {
       nodes.restart();
       peer.awaitRestart(nodes);
     }
-    BufferedReader in =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (int turn = 0; plan.turns ? in.readLine() != null : turn == 0; turn++) {
-      System.out.println(measure(contestant, plan, peer, nodes).toJson());
-    }
   }
 
-  private static Measurement measure(String contestant, Plan plan, Peer peer, Nodes nodes)
+  static Measurement measure(String contestant, Plan plan, Peer peer, Nodes nodes)
       throws Exception {
     BacklogRun run = new BacklogRun(plan, peer);
     Thread reader = new Thread(run::read, "reader");

@@ -188,6 +188,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
                 "--runs=1",
                 "--directory=" + plan.directory,
                 "--json"));
+    if (plan.turns) {
+      command.add("--turns");
+    }
     if (plan.workload.callsMachine()) {
       command.addAll(
           List.of("--calls=" + plan.workload, "--in-flight=" + plan.inFlight, "--callers=0"));
@@ -201,7 +204,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
     } else if (plan.workload == Plan.Workload.READ) {
       command.add("--backlog=" + plan.backlog);
       command.add("--restart=" + plan.restart);
-      command.add(plan.turns ? "--turns" : "--source=" + sourceOf(contestant));
+      if (!plan.turns) {
+        command.add("--source=" + sourceOf(contestant));
+      }
     }
     return command;
   }

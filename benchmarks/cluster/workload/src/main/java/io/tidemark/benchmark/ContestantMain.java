@@ -1,11 +1,17 @@
 package io.tidemark.benchmark;
 
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** One run of a contestant: starts its nodes, measures, and prints the result as a line of JSON. */
+/**
+ * Starts a contestant's nodes, and prints a measurement as a line of JSON. With turns, it prints
+ * one for each line of standard input.
+ */
 @Command(mixinStandardHelpOptions = true)
 public final class ContestantMain implements Callable<Integer> {
   @Mixin private Plan plan;
@@ -31,9 +37,11 @@ public final class ContestantMain implements Callable<Integer> {
     try (Nodes nodes = new Nodes(plan.directory)) {
       try (Peer peer = starter.start(plan, nodes)) {
         if (plan.workload == Plan.Workload.READ) {
-          BacklogRun.run(contestant, plan, peer, nodes);
-        } else {
-          System.out.println(Load.run(contestant, plan, peer, nodes).toJson());
+          BacklogRun.prepare(plan, peer, nodes);
+        }
+        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (int turn = 0; plan.turns ? in.readLine() != null : turn == 0; turn++) {
+          System.out.println(measure(peer, nodes).toJson());
         }
       } catch (Exception e) {
         nodes.showLogs(System.err);
@@ -41,5 +49,16 @@ public final class ContestantMain implements Callable<Integer> {
       }
     }
     return 0;
+  }
+
+  private Measurement measure(Peer peer, Nodes nodes) throws Exception {
+    if (plan.workload == Plan.Workload.READ) {
+      return BacklogRun.measure(contestant, plan, peer, nodes);
+    }
+    Measurement result = Load.run(contestant, plan, peer, nodes);
+    if (plan.turns) {
+      peer.deleteRecords(nodes);
+    }
+    return result;
   }
 }

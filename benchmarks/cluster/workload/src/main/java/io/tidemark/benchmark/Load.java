@@ -40,6 +40,7 @@ final class Load {
   }
 
   static Measurement run(String contestant, Plan plan, Peer peer, Nodes nodes) throws Exception {
+    long storedBefore = peer.stored();
     Load load = new Load(plan, peer);
     Thread sender = new Thread(load::send, "sender");
     sender.setDaemon(true);
@@ -55,7 +56,7 @@ final class Load {
           "nothing was acknowledged within the %d s measured".formatted(plan.seconds));
     }
     long written = plan.workload.queriesMachine() ? 0 : load.acknowledged.sum();
-    long lost = written * peer.recordsInRequest() - peer.stored();
+    long lost = written * peer.recordsInRequest() - (peer.stored() - storedBefore);
     return Measurement.of(
         contestant, plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
   }

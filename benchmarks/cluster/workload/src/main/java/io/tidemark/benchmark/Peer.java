@@ -35,6 +35,9 @@ public interface Peer extends AutoCloseable {
     throw new UnsupportedOperationException("no restart for this contestant");
   }
 
+  /** Frees the disks between two turns, if the contestant can. */
+  default void deleteRecords(Nodes nodes) throws Exception {}
+
   /** How many records the cluster has, asked of the partitions' leaders. */
   long stored() throws Exception;
 

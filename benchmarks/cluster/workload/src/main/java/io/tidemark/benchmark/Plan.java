@@ -117,7 +117,7 @@ public final class Plan {
 
   @Option(
       names = "--turns",
-      description = "For read: keeps the clusters running between runs, and adds warm-up runs")
+      description = "Keeps the clusters running between runs, and adds warm-up runs")
   public boolean turns;
 
   @Option(
@@ -149,8 +149,11 @@ public final class Plan {
   }
 
   void check() {
-    if ((turns || restart) && workload != Workload.READ) {
-      throw new IllegalArgumentException("--turns and --restart work only with the workload read");
+    if (turns && workload == Workload.TRANSACTIONS) {
+      throw new IllegalArgumentException("--turns does not work with transactions");
+    }
+    if (restart && workload != Workload.READ) {
+      throw new IllegalArgumentException("--restart works only with the workload read");
     }
     if (flush == Flush.DEFAULTS && workload != Workload.TRANSACTIONS) {
       throw new IllegalArgumentException("--flush defaults works only with transactions");

@@ -31,12 +31,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Three combined nodes, and an idempotent producer with acks=all. */
 final class KafkaPeer implements Peer {
-  private static final String TOPIC = "records";
-
   private final Plan plan;
   private final String servers;
   private final Admin admin;
   private final KafkaProducer<byte[], byte[]> producer;
+  private int topics;
+  private volatile String topic;
 
   private KafkaPeer(Plan plan, String servers) {
     this.plan = plan;
@@ -98,6 +98,7 @@ final class KafkaPeer implements Peer {
         controller.quorum.voters=%s
         log.dirs=%s
         auto.create.topics.enable=false
+        log.segment.delete.delay.ms=100
         """
             .formatted(
                 node + 1,
@@ -119,9 +120,16 @@ final class KafkaPeer implements Peer {
     if (plan.flush == Plan.Flush.EACH_COMMIT) {
       settings.put("flush.messages", "1");
     }
-    NewTopic topic = new NewTopic(TOPIC, plan.partitions, (short) Nodes.COUNT).configs(settings);
-    admin.createTopics(List.of(topic)).all().get();
+    topic = "records-" + ++topics;
+    NewTopic next = new NewTopic(topic, plan.partitions, (short) Nodes.COUNT).configs(settings);
+    admin.createTopics(List.of(next)).all().get();
     nodes.await("all replicas in sync", () -> all(KafkaPeer::isInSync));
+  }
+
+  @Override
+  public void deleteRecords(Nodes nodes) throws Exception {
+    admin.deleteTopics(List.of(topic)).all().get();
+    createTopic(nodes);
   }
 
   @Override
@@ -141,7 +149,7 @@ final class KafkaPeer implements Peer {
 
   private boolean all(Predicate<TopicPartitionInfo> condition) throws Exception {
     List<TopicPartitionInfo> found =
-        admin.describeTopics(List.of(TOPIC)).topicNameValues().get(TOPIC).get().partitions();
+        admin.describeTopics(List.of(topic)).topicNameValues().get(topic).get().partitions();
     return found.stream().filter(condition).count() == plan.partitions;
   }
 
@@ -173,13 +181,13 @@ final class KafkaPeer implements Peer {
     if (plan.workload == Plan.Workload.TRANSACTIONS) {
       producer.beginTransaction();
       partitions()
-          .forEach(it -> producer.send(new ProducerRecord<>(TOPIC, it.partition(), null, request)));
+          .forEach(it -> producer.send(new ProducerRecord<>(topic, it.partition(), null, request)));
       producer.commitTransaction();
       done.accept(null);
       return;
     }
     producer.send(
-        new ProducerRecord<>(TOPIC, partition, null, request),
+        new ProducerRecord<>(topic, partition, null, request),
         (metadata, failure) -> done.accept(failure));
   }
 
@@ -190,7 +198,7 @@ final class KafkaPeer implements Peer {
 
   private List<TopicPartition> partitions() {
     return IntStream.range(0, plan.partitions)
-        .mapToObj(partition -> new TopicPartition(TOPIC, partition))
+        .mapToObj(partition -> new TopicPartition(topic, partition))
         .toList();
   }
 
