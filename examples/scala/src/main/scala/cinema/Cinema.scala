@@ -2,12 +2,16 @@ package cinema
 
 import akka.actor.typed.ActorSystem
 import akka.actor.typed.scaladsl.Behaviors
+import com.typesafe.config.ConfigFactory
 import io.tidemark.scaladsl._
 
 /** One node. Start it three times, with `-Dnode=1`, `-Dnode=2` and `-Dnode=3`. */
 object Cinema {
   def main(args: Array[String]): Unit = {
-    val system = ActorSystem[Nothing](Behaviors.empty, "cinema")
+    val config = ConfigFactory.load()
+    Tidemark.checkSettings(config)
+    val system = ActorSystem[Nothing](Behaviors.empty, "cinema", config)
+    Tidemark(system).refused.foreach(_ => system.terminate())(system.executionContext)
     Tidemark(system).joinCluster(() => system.terminate())
     Machines(system).init(Show.Type)
   }

@@ -20,7 +20,7 @@ class FailoverSpec extends AnyWordSpec with Matchers with ScalaFutures {
         nodes.awaitInSync(Show.Type.topic)
         hamlet.ask(Hold(7, "Ann")).futureValue shouldBe Accepted
 
-        nodes.kill(nodes.leader(Show.Type.topic, 0))
+        nodes.kill(nodes.leader(Show.Type.asJava, "hamlet"))
 
         hamlet.ask(Hold(7, "Bob")).futureValue shouldBe Rejected("taken")
       }

@@ -18,8 +18,7 @@ final class Show {
   static final MachineType<Sold, Seats> TYPE =
       MachineType.<Sold, Seats>of("show", new Seats(HashTreePMap.empty()))
           .onCommand(Buy.class, Show::buy)
-          .onEvent(Sold.class, Show::sold)
-          .withPartitions(1);
+          .onEvent(Sold.class, Show::sold);
 
   /** Replies whether the customer owns the seat now. */
   private static Effect<Sold, Seats, Boolean> buy(

@@ -20,7 +20,7 @@ class TicketServiceTest {
   void a_seat_and_its_ticket_survive_a_killed_node() throws Exception {
     assertEquals("yours", call(1, "PUT", "/ada/hamlet/7"));
 
-    int leader = NODES.leader(Show.TYPE.topic(), 0);
+    int leader = NODES.leader(Show.TYPE, "hamlet");
     NODES.kill(leader);
 
     int other = leader % 3 + 1;

@@ -118,8 +118,6 @@ final class Readiness {
   private String replicas(MetadataImage image) {
     List<PartitionId> mine = image.partitionsOn(self);
     long inSync = mine.stream().map(image::partition).filter(this::isInSync).count();
-    return inSync == mine.size()
-        ? inSync + " replicas in sync"
-        : "%d of %d replicas in sync".formatted(inSync, mine.size());
+    return "%d of its %d replicas in sync".formatted(inSync, mine.size());
   }
 }

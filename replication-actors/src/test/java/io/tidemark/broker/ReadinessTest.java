@@ -36,7 +36,7 @@ class ReadinessTest {
     partition(1, List.of(1, 2));
     assertEquals(Optional.empty(), readiness.report(image, epoch, SECOND));
     starts(3);
-    Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 2 replicas in sync");
+    Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 2 of its 2 replicas in sync");
     assertEquals(ready, readiness.report(image, epoch, 2 * SECOND));
     assertEquals(Optional.empty(), readiness.report(image, epoch, 3 * SECOND));
   }
@@ -47,7 +47,7 @@ class ReadinessTest {
     starts(2);
 
     assertEquals(Optional.empty(), readiness.report(image, epoch, 0));
-    Optional<String> ready = Optional.of("Node 1 ready: 2 of 3 nodes, 0 replicas in sync");
+    Optional<String> ready = Optional.of("Node 1 ready: 2 of 3 nodes, 0 of its 0 replicas in sync");
     assertEquals(ready, readiness.report(image, epoch, 5 * SECOND));
   }
 
@@ -56,7 +56,7 @@ class ReadinessTest {
     long epoch = starts(1);
     starts(2);
     starts(3);
-    Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 0 replicas in sync");
+    Optional<String> ready = Optional.of("Node 1 ready: 3 of 3 nodes, 0 of its 0 replicas in sync");
     assertEquals(ready, readiness.report(image, epoch, 0));
 
     apply(new BrokerFenced(1, epoch, false));

@@ -2,6 +2,7 @@ package io.tidemark.scaladsl
 
 import akka.Done
 import akka.actor.ClassicActorSystemProvider
+import com.typesafe.config.Config
 import io.tidemark.client.{ClusterDescription, TopicDescription}
 import io.tidemark.scaladsl.internal.Conversions._
 import java.util.UUID
@@ -27,6 +28,9 @@ object Tidemark {
 
   /** Starts the node at the first call. The system may be typed or classic. */
   def apply(system: ClassicActorSystemProvider): Tidemark = new Tidemark(io.tidemark.cluster.Tidemark.get(typed(system)))
+
+  /** Throws an `IllegalArgumentException` that names a wrong setting. Call it before the actor system starts. */
+  def checkSettings(config: Config): Unit = io.tidemark.cluster.Tidemark.checkSettings(config)
 }
 
 /** For producers, consumers and topics. */

@@ -7,6 +7,8 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.RecordParts;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.machine.MachineCall;
+import io.tidemark.machine.MachineType;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
 import java.util.ArrayList;
@@ -200,6 +202,13 @@ public abstract class TestCluster
         .partitions()
         .get(partition)
         .leader();
+  }
+
+  /** The node that runs the commands of a state machine; waits until one does. */
+  public int leader(MachineType<?, ?> type, String id) {
+    int partitions =
+        await(type.topic(), found -> !found.partitions().isEmpty()).partitions().size();
+    return leader(type.topic(), MachineCall.partitionOf(id, partitions));
   }
 
   /** Returns when another node than this one leads a partition, with that node's id. */
