@@ -3,14 +3,11 @@ package io.tidemark.entities;
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
-import akka.japi.Pair;
 import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.journal.Tagged;
-import akka.persistence.query.Offset;
 import akka.persistence.query.PersistenceQuery;
-import akka.persistence.query.javadsl.CurrentEventsByTagQuery;
 import akka.persistence.query.javadsl.CurrentPersistenceIdsQuery;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
@@ -18,18 +15,14 @@ import io.tidemark.common.JournalException;
 import io.tidemark.entities.journal.JournalPlugin;
 import io.tidemark.entities.journal.Payloads;
 import io.tidemark.entities.journal.SnapshotPlugin;
-import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import scala.Option;
 
 /**
@@ -52,23 +45,28 @@ public final class JournalMigration {
    * @param entities those that are copied and checked, of {@code allEntities}
    * @param events those that are checked
    * @param copiedEvents those of them that this run has written
+   * @param snapshots those that are checked
    */
-  public record Progress(long entities, long allEntities, long events, long copiedEvents) {}
+  public record Progress(
+      long entities, long allEntities, long events, long copiedEvents, long snapshots) {}
 
   private final ActorSystem<?> system;
-  private final Plugins from;
   private final PluginCalls source;
   private final PluginCalls target;
   private final Payloads payloads;
   private final AtomicLong checked = new AtomicLong();
   private final AtomicLong copied = new AtomicLong();
+  private final AtomicLong snapshots = new AtomicLong();
+  private final EventTags sourceTags;
 
-  /** The sequence numbers with a tag, by entity and tag. A replay does not return tags. */
-  private final Map<String, Map<String, BitSet>> tagged = new ConcurrentHashMap<>();
+  /** Those of the events that an earlier run has copied, perhaps with fewer tags. */
+  private final EventTags targetTags;
 
-  private JournalMigration(ActorSystem<?> system, Plugins from, Plugins to) {
+  private JournalMigration(
+      ActorSystem<?> system, Plugins from, Plugins to, EventTags sourceTags, EventTags targetTags) {
     this.system = system;
-    this.from = from;
+    this.sourceTags = sourceTags;
+    this.targetTags = targetTags;
     this.source = new PluginCalls(system, from.journal(), from.snapshotStore());
     this.target = new PluginCalls(system, to.journal(), to.snapshotStore());
     this.payloads = new Payloads(system);
@@ -77,7 +75,7 @@ public final class JournalMigration {
   /**
    * Run it without event adapters in the two journals' settings, so that events stay as stored. It
    * fails with a {@link JournalException} that names the entity, also when the target has other
-   * events.
+   * events, or has them without one of these tags.
    *
    * @param ids the entities to copy; it is run twice. See {@link #idsOf}
    * @param tags those to keep; Akka has no query for the tags of an event
@@ -93,11 +91,14 @@ public final class JournalMigration {
     if (from.journal().equals(to.journal())) {
       throw new IllegalArgumentException("source and target are the same journal: " + to.journal());
     }
-    JournalMigration migration = new JournalMigration(system, from, to);
-    return migration
-        .findTagged(tags)
-        .thenCompose(done -> ids.runFold(0L, (count, id) -> count + 1, system))
-        .thenCompose(all -> migration.copyAll(ids, all, progress));
+    return EventTags.read(system, from.query(), tags)
+        .thenCombine(
+            EventTags.read(system, to.query(), tags),
+            (ofSource, ofTarget) -> new JournalMigration(system, from, to, ofSource, ofTarget))
+        .thenCompose(
+            migration ->
+                ids.runFold(0L, (count, id) -> count + 1, system)
+                    .thenCompose(all -> migration.copyAll(ids, all, progress)));
   }
 
   /**
@@ -108,23 +109,6 @@ public final class JournalMigration {
     return PersistenceQuery.get(system)
         .getReadJournalFor(CurrentPersistenceIdsQuery.class, journal.query())
         .currentPersistenceIds();
-  }
-
-  private CompletionStage<Done> findTagged(Set<String> tags) {
-    return Source.from(tags)
-        .flatMapConcat(
-            tag ->
-                PersistenceQuery.get(system)
-                    .getReadJournalFor(CurrentEventsByTagQuery.class, from.query())
-                    .currentEventsByTag(tag, Offset.noOffset())
-                    .map(it -> Pair.create(tag, it)))
-        .runForeach(
-            it ->
-                tagged
-                    .computeIfAbsent(it.second().persistenceId(), id -> new HashMap<>())
-                    .computeIfAbsent(it.first(), tag -> new BitSet())
-                    .set(Math.toIntExact(it.second().sequenceNr())),
-            system);
   }
 
   private CompletionStage<Progress> copyAll(
@@ -138,9 +122,11 @@ public final class JournalMigration {
                     .thenCompose(done -> copySnapshot(id))
                     .thenApply(done -> id))
         .runFold(
-            new Progress(0, all, 0, 0),
+            new Progress(0, all, 0, 0, 0),
             (before, id) -> {
-              Progress now = new Progress(before.entities() + 1, all, checked.get(), copied.get());
+              Progress now =
+                  new Progress(
+                      before.entities() + 1, all, checked.get(), copied.get(), snapshots.get());
               listener.accept(now);
               return now;
             },
@@ -162,6 +148,7 @@ public final class JournalMigration {
               }
               long last = events.get(events.size() - 1).sequenceNr();
               long deletedTo = first == 1 ? events.get(0).sequenceNr() - 1 : 0;
+              events.stream().filter(it -> it.sequenceNr() <= highest).forEach(this::compareTags);
               return write(
                       id, highest, events.stream().filter(it -> it.sequenceNr() > highest).toList())
                   .thenCompose(
@@ -218,12 +205,21 @@ public final class JournalMigration {
   }
 
   private PersistentRepr withTags(PersistentRepr event) {
-    Set<String> tags =
-        tagged.getOrDefault(event.persistenceId(), Map.of()).entrySet().stream()
-            .filter(it -> it.getValue().get(Math.toIntExact(event.sequenceNr())))
-            .map(Map.Entry::getKey)
-            .collect(Collectors.toSet());
+    Set<String> tags = sourceTags.of(event.persistenceId(), event.sequenceNr());
     return tags.isEmpty() ? event : event.withPayload(new Tagged(event.payload(), tags));
+  }
+
+  private void compareTags(PersistentRepr event) {
+    String id = event.persistenceId();
+    Set<String> lacking = new TreeSet<>(sourceTags.of(id, event.sequenceNr()));
+    lacking.removeAll(targetTags.of(id, event.sequenceNr()));
+    if (!lacking.isEmpty()) {
+      throw new JournalException(
+          ErrorCode.INVALID_RECORD,
+          ("Entity %s: an earlier run has copied event %d without the tags %s, and stored events"
+                  + " cannot get tags. Run the migration with all tags into an empty target")
+              .formatted(id, event.sequenceNr(), lacking));
+    }
   }
 
   private void compare(String id, List<PersistentRepr> expected, List<PersistentRepr> found) {
@@ -255,6 +251,7 @@ public final class JournalMigration {
               if (found.isPresent()
                   && found.get().metadata().sequenceNr() == number
                   && isSame(id, wanted.snapshot(), found.get().snapshot())) {
+                snapshots.incrementAndGet();
                 return done();
               }
               require(maySave, id, "has another latest snapshot than that of number " + number);

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,29 +54,38 @@ public final class MigrationCommand {
       return 2;
     }
     ActorSystem<Void> system = start(withoutAdapters(withoutAdapters(config, from), to));
+    String result;
+    int code = 0;
     try {
-      Tidemark.get(system).whenReady().toCompletableFuture().join();
-      boolean hasFile = args.size() > 2 && args.get(2).startsWith("@");
-      Set<String> tags = Set.copyOf(args.subList(hasFile ? 3 : 2, args.size()));
-      Source<String, NotUsed> ids =
-          hasFile
-              ? linesOf(Path.of(args.get(2).substring(1)))
-              : JournalMigration.idsOf(system, from);
-      Progress all =
-          JournalMigration.run(system, from, to, ids, tags, it -> show(it, out))
-              .toCompletableFuture()
-              .join();
-      out.printf(
-          "%nDone: %d entities and %d events are checked. This run has copied %d events.%n",
-          all.entities(), all.events(), all.copiedEvents());
-      return 0;
+      result = copy(system, from, to, args.subList(2, args.size()), out);
     } catch (RuntimeException e) {
-      out.printf("%nThe migration has stopped: %s%n", Failures.cause(e));
-      return 1;
+      result = "The migration has stopped: " + Failures.cause(e);
+      code = 1;
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().join();
     }
+    // After the node's last lines of log, so that they do not hide it.
+    out.printf("%n%s%n", result);
+    return code;
+  }
+
+  private static String copy(
+      ActorSystem<?> system, Plugins from, Plugins to, List<String> options, PrintStream out) {
+    Tidemark.get(system).whenReady().toCompletableFuture().join();
+    boolean hasFile = !options.isEmpty() && options.get(0).startsWith("@");
+    Set<String> tags = new TreeSet<>(options.subList(hasFile ? 1 : 0, options.size()));
+    Source<String, NotUsed> ids =
+        hasFile
+            ? linesOf(Path.of(options.get(0).substring(1)))
+            : JournalMigration.idsOf(system, from);
+    Progress all =
+        JournalMigration.run(system, from, to, ids, tags, it -> show(it, out))
+            .toCompletableFuture()
+            .join();
+    return ("Done: %d entities, %d events and %d snapshots are checked. This run has copied %d"
+            + " events. They keep no other tags than %s.")
+        .formatted(all.entities(), all.events(), all.snapshots(), all.copiedEvents(), tags);
   }
 
   private static ActorSystem<Void> start(Config config) {

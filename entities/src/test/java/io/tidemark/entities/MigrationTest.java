@@ -95,7 +95,7 @@ class MigrationTest {
     IntStream.range(0, SMALL_ENTITIES)
         .forEach(it -> notebook(system, "small|" + it).write("a" + it));
     notebook(system, "long").write(LONG_HISTORY.toArray());
-    notebook(system, "tagged").write("a", new Tagged("b", Set.of("red")), "c");
+    notebook(system, "tagged").write("a", new Tagged("b", Set.of("red", "forgotten")), "c");
     notebook(system, "deleted").write("a", "b").save("AB").write("c").delete(2);
     notebook(system, "emptied").write("a", "b").save("AB").delete(2);
   }
@@ -114,11 +114,15 @@ class MigrationTest {
   }
 
   private int migrate(Config config, String from, String to) {
+    return migrate(config, from, to, "red");
+  }
+
+  private int migrate(Config config, String from, String to, String tag) {
     printed.reset();
     return MigrationCommand.run(
         from.equals(JDBC)
-            ? List.of(from, to, "@" + directory.resolve("ids"), "red")
-            : List.of(from, to, "red"),
+            ? List.of(from, to, "@" + directory.resolve("ids"), tag)
+            : List.of(from, to, tag),
         config,
         new PrintStream(printed, true, UTF_8));
   }
@@ -149,8 +153,13 @@ class MigrationTest {
       assertEquals(1, interruptedMigration(old));
       assertEquals(0, migrate(old, JDBC, "tidemark"), printed::toString);
       assertTrue(
-          printed.toString(UTF_8).contains("44 entities and 2544 events"), printed::toString);
+          printed.toString(UTF_8).contains("44 entities, 2544 events and 2 snapshots"),
+          printed::toString);
       assertFalse(printed.toString(UTF_8).contains("copied 2544"), printed::toString);
+      assertEquals(1, migrate(old, JDBC, "tidemark", "forgotten"), printed::toString);
+      assertTrue(
+          printed.toString(UTF_8).contains("event 2 without the tags [forgotten]"),
+          printed::toString);
       assertEquals(0, migrate(back, "tidemark", JDBC), printed::toString);
 
       onJdbc(back, system -> assertHasAll(system, "jdbc-read-journal"));

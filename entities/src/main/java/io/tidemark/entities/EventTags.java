@@ -1,0 +1,56 @@
+package io.tidemark.entities;
+
+import akka.Done;
+import akka.actor.typed.ActorSystem;
+import akka.persistence.query.Offset;
+import akka.persistence.query.PersistenceQuery;
+import akka.persistence.query.javadsl.CurrentEventsByTagQuery;
+import akka.stream.javadsl.Source;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/**
+ * Which events of a journal have some tags. A replay does not return them. It does not change after
+ * it is read.
+ */
+final class EventTags {
+  /** The sequence numbers, by entity and tag. */
+  private final Map<String, Map<String, BitSet>> numbers = new HashMap<>();
+
+  private EventTags() {}
+
+  /**
+   * @param query the ID of the journal's query plugin
+   */
+  static CompletionStage<EventTags> read(ActorSystem<?> system, String query, Set<String> tags) {
+    EventTags found = new EventTags();
+    return Source.from(tags)
+        .flatMapConcat(
+            tag ->
+                PersistenceQuery.get(system)
+                    .getReadJournalFor(CurrentEventsByTagQuery.class, query)
+                    .currentEventsByTag(tag, Offset.noOffset())
+                    .map(it -> found.add(it.persistenceId(), it.sequenceNr(), tag)))
+        .run(system)
+        .thenApply(done -> found);
+  }
+
+  private Done add(String id, long sequenceNr, String tag) {
+    numbers
+        .computeIfAbsent(id, it -> new HashMap<>())
+        .computeIfAbsent(tag, it -> new BitSet())
+        .set(Math.toIntExact(sequenceNr));
+    return Done.getInstance();
+  }
+
+  Set<String> of(String id, long sequenceNr) {
+    return numbers.getOrDefault(id, Map.of()).entrySet().stream()
+        .filter(it -> it.getValue().get(Math.toIntExact(sequenceNr)))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+}
