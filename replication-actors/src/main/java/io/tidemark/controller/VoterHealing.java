@@ -69,7 +69,9 @@ final class VoterHealing {
     } else if (oldWorks && image.nodes().of(old).stays()) {
       changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
     } else if (!node.stays()) {
+      // An old voter that is back with a new directory is still listed, and so is no candidate.
       successorOf(old, voters, image)
+          .or(() -> Optional.ofNullable(predecessor).filter(it -> mayTakeVote(it, image)))
           .ifPresent(
               other -> {
                 changes.changeNode(id, it -> it.takingVoteOf(NOBODY));
@@ -134,8 +136,12 @@ final class VoterHealing {
 
   private static Stream<Broker> candidates(List<Voter> voters, MetadataImage image) {
     return image.activeBrokers().stream()
-        .filter(it -> it.eligible() && !isListed(it.id(), voters))
-        .filter(it -> image.nodes().of(it.id()).takesVoteOf() == NOBODY);
+        .filter(it -> mayTakeVote(it, image) && !isListed(it.id(), voters));
+  }
+
+  private static boolean mayTakeVote(Broker broker, MetadataImage image) {
+    NodeState node = image.nodes().of(broker.id());
+    return broker.eligible() && node.stays() && node.takesVoteOf() == NOBODY;
   }
 
   private static boolean isListed(int id, List<Voter> voters) {

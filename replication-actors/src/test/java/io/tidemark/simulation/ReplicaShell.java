@@ -219,7 +219,12 @@ final class ReplicaShell {
       answer(read.token(), read.answerWith(records));
       if (read.throttled()) {
         int sent = records.remaining();
-        sim.throttledAt = sent > 0 ? sim.now : sim.throttledAt;
+        if (sent > 0) {
+          long rate = sim.shape.throttleBytes();
+          sim.throttledUntil =
+              Math.max(sim.throttledUntil, sim.now)
+                  + (rate == 0 ? 0 : sent * 1_000_000_000L / rate);
+        }
         node.after(1, Kind.LOCAL, "sent", () -> give(new ReplicaInput.RecordsSent(sent)));
       }
     } else if (effect instanceof ReplicaEffect.Answer answer) {

@@ -233,15 +233,15 @@ final class Simulation {
     }
   }
 
-  /** When a leader last sent records through its throttle. */
-  long throttledAt;
+  /** When the throttles have made up for the records that were sent through them, at the latest. */
+  long throttledUntil;
 
   private void comesToRest() {
     Liveness liveness = new Liveness(this);
     long end = now + TIMEOUT;
     while (!liveness.isReached()) {
       // A copy of a whole log at a hundred bytes a second takes minutes.
-      boolean isCopying = now - throttledAt < TIMEOUT / 6 && now < end + 20 * TIMEOUT;
+      boolean isCopying = now - throttledUntil < TIMEOUT / 6 && now < end + 20 * TIMEOUT;
       if (now > end && !isCopying) {
         throw new Violation("15", "not at rest after healing: " + liveness.missing());
       }

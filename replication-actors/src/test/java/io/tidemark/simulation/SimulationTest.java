@@ -117,6 +117,11 @@ class SimulationTest {
   }
 
   @Test
+  void a_voter_with_a_new_directory_gets_its_vote_back_when_its_successor_is_lost() {
+    isWell(run(1798320612972053L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
