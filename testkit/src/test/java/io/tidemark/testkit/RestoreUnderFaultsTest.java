@@ -186,6 +186,8 @@ class RestoreUnderFaultsTest {
       source.createTopic("orders", 1, SHORT_LIVED);
       Producer<String, String> shop = Producer.create(producer(source).withTransactionalId("shop"));
       await(shop.transact(tx -> tx.send(new ProducerRecord<>("orders", "old"))));
+      // A commit returns before its marker is written, and the restored log must end as the backup.
+      polling().until(() -> !read(source, "orders").isEmpty());
       await(source.client().admin().backups().take(progress -> {}));
       orders = new PartitionId(await(source.client().describeTopic("orders")).topicId(), 0);
     }
