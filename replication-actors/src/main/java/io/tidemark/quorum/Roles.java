@@ -107,6 +107,9 @@ class Roles {
       highWatermark = Math.max(highWatermark, leading.highWatermark());
     } else if (following != null) {
       highWatermark = Math.max(highWatermark, following.highWatermark());
+    } else if (voteStore.writer() != null) {
+      // A follower's last write may end after its role. No vote is requested until it is applied.
+      highWatermark = Math.max(highWatermark, voteStore.writer().log().highWatermark());
     }
     return highWatermark;
   }

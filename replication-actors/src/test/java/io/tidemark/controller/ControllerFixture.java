@@ -49,6 +49,9 @@ import java.util.function.Function;
 public final class ControllerFixture {
   static final long SECOND = Duration.ofSeconds(1).toNanos();
 
+  /** A voter without which the quorum would have no working majority; −1 for none. */
+  int refusesRemovalOf = -1;
+
   final Map<Long, ControllerResponse> replies = new HashMap<>();
   final List<List<MetadataRecord>> batches = new ArrayList<>();
   final List<AskLogEnd> asked = new ArrayList<>();
@@ -142,7 +145,7 @@ public final class ControllerFixture {
         if (change.change() instanceof VoterChange.Add add) {
           voters.add(add.voter());
         } else if (change.change() instanceof VoterChange.Remove remove) {
-          voters.removeIf(it -> it.id() == remove.id());
+          voters.removeIf(it -> it.id() == remove.id() && it.id() != refusesRemovalOf);
         }
       } else if (effect instanceof Warn warning) {
         warnings.add(warning.message());

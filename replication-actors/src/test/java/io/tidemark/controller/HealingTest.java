@@ -450,6 +450,38 @@ class HealingTest {
   }
 
   @Test
+  void a_successor_that_dies_before_the_old_voter_is_removed_gives_its_vote_up() {
+    cluster.vote(1, 2, 3);
+    succeeds(new DrainBroker(1));
+    cluster.start(4);
+    cluster.heal();
+    cluster.heal();
+    cluster.die(4);
+    cluster.refusesRemovalOf = 1;
+
+    settle();
+    healAfter(HEAL_AFTER);
+
+    assertEquals(List.of(1, 2, 3), voters());
+  }
+
+  @Test
+  void a_voter_with_a_new_directory_gets_its_vote_back_when_its_successor_is_lost() {
+    cluster.vote(1, 2, 3);
+    cluster.start(4);
+    cluster.die(3);
+    healAfter(HEAL_AFTER);
+    cluster.die(4);
+    cluster.register(3, 2, false, 33);
+    cluster.beat(3);
+
+    healAfter(HEAL_AFTER);
+    settle();
+
+    assertEquals(new UUID(33, 0), cluster.voters.get(2).directoryId());
+  }
+
+  @Test
   void only_the_brokers_in_the_settings_become_late_voters() {
     cluster.vote(1);
     cluster.lateVoters.addAll(List.of("host1:1", "host3:1", "host9:1"));

@@ -112,13 +112,8 @@ class SimulationTest {
   }
 
   @Test
-  void a_successor_that_dies_before_the_old_voter_is_removed_gives_its_vote_up() {
-    isWell(run(1798319801016541L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void a_voter_with_a_new_directory_gets_its_vote_back_when_its_successor_is_lost() {
-    isWell(run(1798320612972053L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
+  void a_voter_whose_last_write_ends_after_its_leader_has_resigned_still_asks_for_votes() {
+    isWell(run(1798321011181432L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
   }
 
   @Test
