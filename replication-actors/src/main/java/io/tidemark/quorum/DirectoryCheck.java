@@ -6,8 +6,10 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.QuorumMessage.Expectation;
 import io.tidemark.protocol.ReplicaRequest;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -81,16 +83,28 @@ public class DirectoryCheck {
   /**
    * The addresses to which the controller sends a hello now. Old voters that return do not ask a
    * survivor that was no voter, so it must ask them.
+   *
+   * @param voterAddresses those in the settings. If no running broker has one of them, a node that
+   *     the survivor's metadata lacks would never find the controller
    */
-  public List<String> toGreet(long now) {
+  public List<String> toGreet(long now, List<String> voterAddresses) {
     if (generation.getAsLong() == 0 || now < greetAt) {
       return List.of();
     }
     greetAt = now + GREET_AGAIN_NANOS;
-    return image.get().brokers().values().stream()
-        .filter(it -> it.fenced() && !it.directoryId().equals(directoryId))
-        .map(Broker::address)
-        .toList();
+    Set<String> absent = new LinkedHashSet<>();
+    boolean isFound = false;
+    for (Broker broker : image.get().brokers().values()) {
+      if (broker.fenced() && !broker.directoryId().equals(directoryId)) {
+        absent.add(broker.address());
+      } else {
+        isFound |= voterAddresses.contains(broker.address());
+      }
+    }
+    if (!isFound) {
+      absent.addAll(voterAddresses);
+    }
+    return List.copyOf(absent);
   }
 
   /** Judges a request for the metadata log. */

@@ -253,7 +253,7 @@ final class QuorumShell {
   void greetAbsent() {
     HelloRequest hello =
         new HelloRequest(node.id, member.directoryId(), member.address(), false, true);
-    check.toGreet(node.clock()).forEach(address -> greet(address, hello));
+    check.toGreet(node.clock(), member.voterAddresses()).forEach(address -> greet(address, hello));
   }
 
   void changeVoters(VoterChange change) {

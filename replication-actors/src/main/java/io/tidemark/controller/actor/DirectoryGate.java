@@ -62,7 +62,7 @@ final class DirectoryGate {
   }
 
   void greetAbsent(long now) {
-    check.toGreet(now).forEach(address -> greet(address, true));
+    check.toGreet(now, me.voterAddresses()).forEach(address -> greet(address, true));
   }
 
   private void greet(String address, boolean invites) {
