@@ -1,6 +1,7 @@
 package io.tidemark.client.journal;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.record.Record;
 import io.tidemark.stream.Head;
 import io.tidemark.stream.StreamLink;
@@ -26,6 +27,9 @@ public final class Replay {
 
   /** Null once the walk back has begun. */
   private Head head;
+
+  /** The head of the history that is read. Events up to {@code to} after it follow a purge. */
+  private long lastOffset;
 
   private long from;
   private long deletedTo;
@@ -71,8 +75,9 @@ public final class Replay {
 
   private CompletionStage<List<StoredEvent>> walkBack(Head current) {
     if (current.number() < to) {
-      throw stream.failure(ErrorCode.INVALID_REQUEST, "it was purged while its events were read");
+      throw purged();
     }
+    lastOffset = hasEmitted ? lastOffset : current.offset();
     pages.clear();
     return walkBack(
         new StreamWalk(current.offset(), 0, from, EntityStream.PAGE_BYTES, Integer.MAX_VALUE));
@@ -108,6 +113,9 @@ public final class Replay {
       if (JournalRecord.decode(record.value()) instanceof JournalRecord.Events write) {
         for (StoredEvent it : write.events()) {
           if (it.sequenceNr() >= from && it.sequenceNr() > deletedTo && it.sequenceNr() <= to) {
+            if (record.offset() > lastOffset) {
+              throw purged();
+            }
             events.add(it);
           }
         }
@@ -116,6 +124,10 @@ public final class Replay {
     }
     hasEmitted |= !events.isEmpty();
     return events;
+  }
+
+  private JournalException purged() {
+    return stream.failure(ErrorCode.INVALID_REQUEST, "it was purged while its events were read");
   }
 
   /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
