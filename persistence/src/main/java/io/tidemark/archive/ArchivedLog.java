@@ -90,8 +90,10 @@ public record ArchivedLog(List<ObjectName> names) {
     long start = Math.min(oldest.start(), newest.start());
     int epoch = oldest.epochs().latest();
     List<ObjectName> base = newestBase(oldest);
+    // A later leader may have a lower log start than the one that uploaded the base.
     Base kept =
         base.isEmpty()
+                || start < base.get(0).first()
                 || !newest.includes(base.get(base.size() - 1))
                 || newest.end() < base.get(0).base().end()
             ? null
@@ -106,7 +108,7 @@ public record ArchivedLog(List<ObjectName> names) {
                         ? it.end() < start
                         : it.end() <= start || replaces(kept, it))
             .toList();
-    if (unneeded.stream().anyMatch(it -> it.end() <= start)) {
+    if (unneeded.stream().anyMatch(it -> it.end() <= start || it.first() < start)) {
       folder.put(mark, List.of());
     }
     unneeded.forEach(folder::delete);

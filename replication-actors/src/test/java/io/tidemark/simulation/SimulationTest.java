@@ -117,6 +117,21 @@ class SimulationTest {
   }
 
   @Test
+  void after_a_forced_recovery_the_survivor_invites_voters_that_its_metadata_lacks() {
+    isWell(run(1798321255906450L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
+  void a_replay_does_not_continue_in_the_history_after_a_purge() {
+    isWell(run(1798322447959695L, Profile.JOURNAL, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
+  void a_base_replaces_no_object_of_a_backup_that_starts_below_it() {
+    isWell(run(1798322603587387L, Profile.ARCHIVE, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
