@@ -213,7 +213,12 @@ final class CompactionWatch {
     long end = sim.now + Simulation.TIMEOUT;
     for (Node node : sim.nodes()) {
       for (PartitionId id : sim.invariants.image().partitionsOn(node.id)) {
+        long reached = 0;
         while (!isAtRest(node, id)) {
+          // A cleaner with tiny limits needs many passes. It has time while they get further.
+          long firstDirty = node.log(id).state().cleaning().range().firstDirty();
+          end = firstDirty > reached ? sim.now + Simulation.TIMEOUT : end;
+          reached = Math.max(reached, firstDirty);
           if (sim.now > end) {
             throw new Violation(
                 "24", "%s never finishes cleaning %s".formatted(node, node.log(id)));
