@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import scala.Option;
@@ -61,6 +62,9 @@ public final class JournalMigration {
 
   /** Those of the events that an earlier run has copied, perhaps with fewer tags. */
   private final EventTags targetTags;
+
+  /** The entities for which this run has written tags. An ID may be listed twice. */
+  private final Set<String> newlyTagged = ConcurrentHashMap.newKeySet();
 
   private JournalMigration(
       ActorSystem<?> system, Plugins from, Plugins to, EventTags sourceTags, EventTags targetTags) {
@@ -206,14 +210,18 @@ public final class JournalMigration {
 
   private PersistentRepr withTags(PersistentRepr event) {
     Set<String> tags = sourceTags.of(event.persistenceId(), event.sequenceNr());
-    return tags.isEmpty() ? event : event.withPayload(new Tagged(event.payload(), tags));
+    if (tags.isEmpty()) {
+      return event;
+    }
+    newlyTagged.add(event.persistenceId());
+    return event.withPayload(new Tagged(event.payload(), tags));
   }
 
   private void compareTags(PersistentRepr event) {
     String id = event.persistenceId();
     Set<String> lacking = new TreeSet<>(sourceTags.of(id, event.sequenceNr()));
     lacking.removeAll(targetTags.of(id, event.sequenceNr()));
-    if (!lacking.isEmpty()) {
+    if (!lacking.isEmpty() && !newlyTagged.contains(id)) {
       throw new JournalException(
           ErrorCode.INVALID_RECORD,
           ("Entity %s: an earlier run has copied event %d without the tags %s, and stored events"

@@ -9,6 +9,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BackupTaskState;
 import io.tidemark.protocol.ReplicaResponse;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -34,6 +35,9 @@ public final class BackupCore {
 
   /** A client that has not asked for so long is gone. */
   private static final long CALL_MS = 60_000;
+
+  /** A client that waits asks more often than this. */
+  private static final long SILENT_MS = 2_000;
 
   /** A task's answer so far. */
   private static final class Work {
@@ -87,12 +91,15 @@ public final class BackupCore {
     return pageOf(answer.get(), request.after());
   }
 
-  /** A forgotten call begins again. Lists go first, because they need the fewest rights. */
+  /**
+   * A forgotten call begins again. Silent ones go first, and then lists, because they need the
+   * fewest rights.
+   */
   private void forgetOneCall() {
-    calls.remove(
-        calls.keySet().stream()
-            .min(Comparator.comparing(id -> calls.get(id).kind() != BackupTask.Kind.LIST))
-            .orElseThrow());
+    Comparator<Call> order =
+        Comparator.comparing((Call it) -> port.nowMs() - it.askedAt() < SILENT_MS)
+            .thenComparing(it -> it.kind() != BackupTask.Kind.LIST);
+    calls.remove(Collections.min(calls.entrySet(), Map.Entry.comparingByValue(order)).getKey());
   }
 
   /** Returns null if too many stores are being read. */

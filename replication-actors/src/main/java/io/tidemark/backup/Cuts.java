@@ -239,7 +239,7 @@ final class Cuts {
     // A later cut may also wait for uploads, which hides the loss.
     PendingCut damaged =
         cuts.stream()
-            .filter(it -> it.attempt > completed && it.lost() != null)
+            .filter(it -> it.attempt > completed && it.hasLossOf(newest.cut))
             .findFirst()
             .orElse(null);
     if (damaged != null) {

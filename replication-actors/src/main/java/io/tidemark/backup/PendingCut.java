@@ -34,6 +34,8 @@ final class PendingCut {
   /** Names the records of an earlier backup that the store has lost; null for none. */
   private String lost;
 
+  private long lostOffset;
+
   PendingCut(Cut cut, long attempt, long holdMs) {
     this.holdMs = holdMs;
     this.cut = cut;
@@ -48,6 +50,12 @@ final class PendingCut {
 
   String lost() {
     return lost;
+  }
+
+  /** Returns whether the store has lost records that this later cut needs, too. */
+  boolean hasLossOf(Cut later) {
+    Cut.Part part = lost == null ? null : later.partitions().get(missing.peek());
+    return part != null && part.range().start() <= lostOffset;
   }
 
   /** From now on, the cut does not trust that the objects of the last backup still exist. */
@@ -100,7 +108,8 @@ final class PendingCut {
     }
     Cover cover = ArchivedLog.list(folder).cover(range);
     if (wasStored && !cover.isComplete()) {
-      lost = folder.lacks(cover.firstMissingFrom(cover.start())).getMessage();
+      lostOffset = cover.firstMissingFrom(cover.start());
+      lost = folder.lacks(lostOffset).getMessage();
     }
     return cover.isComplete();
   }

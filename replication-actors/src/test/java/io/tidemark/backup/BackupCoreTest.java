@@ -47,6 +47,20 @@ class BackupCoreTest extends QuietPort {
   }
 
   @Test
+  void calls_that_nobody_asks_for_any_more_make_room_for_lists() {
+    for (int call = 10; call < 50; call++) {
+      ask(call, BackupTask.Kind.TAKE);
+    }
+    nowMs += 5_000;
+    ask(1, BackupTask.Kind.LIST);
+    ask(2, BackupTask.Kind.LIST);
+
+    storeCalls.remove().run();
+
+    assertTrue(ask(1, BackupTask.Kind.LIST).done());
+  }
+
+  @Test
   void a_list_is_answered_only_by_a_listing_that_began_after_it() {
     ask(1, BackupTask.Kind.LIST);
     ask(2, BackupTask.Kind.LIST);
