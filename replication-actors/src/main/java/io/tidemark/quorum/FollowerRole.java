@@ -182,7 +182,12 @@ final class FollowerRole {
     return now >= fetchDeadline && !writer.isBusy();
   }
 
+  /**
+   * Keeps trying a silent leader, but no longer trusts it. This member may be a new voter whose log
+   * does not say so yet, and the others may need its vote.
+   */
   void resetFetchTimeout(long at) {
+    fetched = false;
     fetchDeadline = at;
   }
 

@@ -132,6 +132,11 @@ class SimulationTest {
   }
 
   @Test
+  void a_new_voter_that_still_takes_itself_for_an_observer_helps_to_replace_a_dead_leader() {
+    isWell(run(1798326504725478L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
