@@ -225,10 +225,7 @@ final class EntitiesCommand implements Callable<Integer> {
     long failedAt = System.nanoTime();
     next.injectFault(bench, faults, failing);
     load.hurry();
-    await(
-        bench,
-        "accounts of node " + failing + " on other nodes",
-        () -> Arrays.stream(load.backAt()).allMatch(at -> at != 0));
+    await(bench, "accounts of node " + failing + " on other nodes", load::areAllBack);
     double[] times =
         Arrays.stream(load.backAt()).mapToDouble(at -> (at - failedAt) / MILLI).sorted().toArray();
     bench

@@ -25,6 +25,12 @@ final class Account extends AbstractPersistentActor {
   /** Purges the events, so that a check can show that it notices a loss. */
   static final String FORGET = "forget";
 
+  /**
+   * Waits for the write in flight, which a {@code PoisonPill} does not. That write could arrive
+   * after the next owner's recovery, whose first write would then be refused.
+   */
+  static final String STOP = "stop";
+
   private final String id = getSelf().path().name();
   private final String owner;
   private final AtomicLong failures;
@@ -54,6 +60,7 @@ final class Account extends AbstractPersistentActor {
   @Override
   public Receive createReceive() {
     return receiveBuilder()
+        .matchEquals(STOP, it -> getContext().stop(getSelf()))
         .matchEquals(id + " " + AUDIT, this::audit)
         .matchEquals(
             id + " " + FORGET, it -> ReplicatedJournal.get(system()).purge(persistenceId()))

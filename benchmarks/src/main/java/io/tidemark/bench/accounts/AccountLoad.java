@@ -75,6 +75,8 @@ public final class AccountLoad {
   private Listener listener = (account, begunAt) -> {};
   private final Map<String, Long> failures = new HashMap<>();
   private final CountDownLatch audited;
+  private int waiting;
+  private int away;
   private long lost;
   private long duplicates;
   private long concurrent;
@@ -142,13 +144,15 @@ public final class AccountLoad {
       return;
     }
     // Otherwise the retries of many accounts would keep the nodes from recovering them.
-    long waiting = Arrays.stream(accounts).filter(it -> it.sentAt != 0).count();
     long leastNanos = Math.max(RETRY_NANOS, waiting * NANOS_PER_RETRY);
     for (Depositor account : accounts) {
-      long retryNanos =
-          Math.max(leastNanos, Math.min(MAX_RETRY_NANOS, (now - account.begunAt) / 3));
-      if (account.sentAt == 0 ? now - account.dueAt >= 0 : now - account.sentAt >= retryNanos) {
-        account.begunAt = account.sentAt == 0 ? now : account.begunAt;
+      if (account.sentAt == 0 && now - account.dueAt >= 0) {
+        waiting++;
+        account.begunAt = now;
+        send(account, "" + account.number, now);
+      } else if (account.sentAt != 0
+          && now - account.sentAt
+              >= Math.max(leastNanos, Math.min(MAX_RETRY_NANOS, (now - account.begunAt) / 3))) {
         send(account, "" + account.number, now);
       }
     }
@@ -189,6 +193,7 @@ public final class AccountLoad {
     }
     if (!owner.equals(account.owner) && failed.contains(account.owner)) {
       account.former.add(account.owner);
+      away -= account.moves && account.backAt == 0 ? 1 : 0;
       account.backAt = now;
       account.takenAt = answeredAt;
     }
@@ -199,6 +204,7 @@ public final class AccountLoad {
       longestStay = account.moves ? longestStay : Math.max(longestStay, now - account.begunAt);
       listener.deposited(index, account.begunAt);
       account.number = balance + 1;
+      waiting -= account.sentAt == 0 ? 0 : 1;
       account.sentAt = 0;
       // Not in step with the other accounts: they would all send at the same moment.
       account.dueAt = now + (long) (pauseNanos * (0.5 + Math.random()));
@@ -212,11 +218,13 @@ public final class AccountLoad {
    */
   public synchronized Set<String> mark(String node) {
     longestStay = 0;
+    away = 0;
     Set<String> failing = new HashSet<>();
     for (Depositor account : accounts) {
       account.moves = account.owner.startsWith(node + "#");
       account.backAt = 0;
       if (account.moves) {
+        away++;
         failing.add(account.owner);
       }
     }
@@ -247,6 +255,11 @@ public final class AccountLoad {
         .filter(account -> account.moves)
         .mapToLong(account -> account.backAt)
         .toArray();
+  }
+
+  /** Whether other nodes have answered for all accounts of the node that failed last. */
+  public synchronized boolean areAllBack() {
+    return away == 0;
   }
 
   /** How long a deposit took at most, in nanoseconds, into accounts of nodes that did not fail. */

@@ -39,17 +39,20 @@ public final class Accounts extends AbstractExtensionId<Accounts.Region>
                 self.getHost().orElse(""),
                 self.getPort().orElse(0),
                 cluster.selfUniqueAddress().longUid());
-    ClusterSharding.get(system)
-        .start(
-            "account",
-            Account.props(owner),
-            ClusterShardingSettings.create(system),
-            new ShardRegion.HashCodeMessageExtractor(SHARDS) {
-              @Override
-              public String entityId(Object message) {
-                return message.toString().substring(0, message.toString().indexOf(' '));
-              }
-            });
+    ClusterSharding sharding = ClusterSharding.get(system);
+    ClusterShardingSettings settings = ClusterShardingSettings.create(system);
+    sharding.start(
+        "account",
+        Account.props(owner),
+        settings,
+        new ShardRegion.HashCodeMessageExtractor(SHARDS) {
+          @Override
+          public String entityId(Object message) {
+            return message.toString().substring(0, message.toString().indexOf(' '));
+          }
+        },
+        sharding.defaultShardAllocationStrategy(settings),
+        Account.STOP);
     return new Region();
   }
 }
