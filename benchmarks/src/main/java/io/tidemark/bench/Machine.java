@@ -62,9 +62,12 @@ final class Machine {
     return text.isEmpty() ? "unknown" : text.split(" ")[0];
   }
 
-  /** What a process has had written to disks, in bytes; 0 when not known. */
-  static long bytesWritten(long pid) {
-    return sum(Path.of("/proc/" + pid + "/io"), "write_bytes:");
+  /**
+   * What all processes have had written to disks, in bytes; 0 when not known. Linux's count for a
+   * single process is far too high: it adds a whole folio of up to 256 KiB for each small write.
+   */
+  static long bytesWritten() {
+    return sum(Path.of("/proc/vmstat"), "pgpgout") << 10;
   }
 
   /** What a process has passed to the kernel for files and sockets, in bytes. */

@@ -10,24 +10,23 @@ import java.util.List;
  *
  * @param client CPU seconds of this process
  * @param nodes those of the nodes, in the order of their ids
+ * @param bytesWritten to the machine's disks
  */
-record ResourceUsage(double client, List<Node> nodes, Machine.CpuTime machine) {
+record ResourceUsage(double client, List<Node> nodes, Machine.CpuTime machine, long bytesWritten) {
 
   /**
    * @param cpu seconds
-   * @param bytesWritten to disks, as the kernel counts
    */
-  record Node(double cpu, long bytesWritten, Counts counts) {}
+  record Node(double cpu, Counts counts) {}
 
   static ResourceUsage of(BenchCluster cluster) throws Exception {
     List<Node> nodes = new ArrayList<>();
     for (int id : BenchCluster.IDS) {
       ProcessHandle process = cluster.nodes().process(id).toHandle();
-      nodes.add(
-          new Node(
-              cpuOf(process), Machine.bytesWritten(process.pid()), cluster.countsOf(id, false)));
+      nodes.add(new Node(cpuOf(process), cluster.countsOf(id, false)));
     }
-    return new ResourceUsage(cpuOf(ProcessHandle.current()), nodes, Machine.cpuTime());
+    return new ResourceUsage(
+        cpuOf(ProcessHandle.current()), nodes, Machine.cpuTime(), Machine.bytesWritten());
   }
 
   static double cpuOf(ProcessHandle process) {

@@ -11,24 +11,22 @@ import java.util.List;
  * @param client CPU seconds of this process
  * @param nodes those of the nodes, in the order of their ids
  * @param othersPercent the share of the machine that other processes took; NaN when not known
+ * @param written bytes, to the machine's disks
  */
-record ResourceUsageDelta(double client, List<Node> nodes, double othersPercent) {
+record ResourceUsageDelta(double client, List<Node> nodes, double othersPercent, long written) {
 
   static ResourceUsageDelta between(ResourceUsage before, ResourceUsage after) {
     List<Node> differences = new ArrayList<>();
     for (int i = 0; i < after.nodes().size(); i++) {
       Node now = after.nodes().get(i);
       Node then = before.nodes().get(i);
-      differences.add(
-          new Node(
-              now.cpu() - then.cpu(),
-              now.bytesWritten() - then.bytesWritten(),
-              now.counts().since(then.counts())));
+      differences.add(new Node(now.cpu() - then.cpu(), now.counts().since(then.counts())));
     }
     double client = after.client() - before.client();
     double own = client + differences.stream().mapToDouble(Node::cpu).sum();
     double others = after.machine().othersPercentSince(before.machine(), own);
-    return new ResourceUsageDelta(client, differences, others);
+    return new ResourceUsageDelta(
+        client, differences, others, after.bytesWritten() - before.bytesWritten());
   }
 
   /**
@@ -37,7 +35,6 @@ record ResourceUsageDelta(double client, List<Node> nodes, double othersPercent)
   void addTo(Figures figures, long records) {
     double ofNodes = nodes.stream().mapToDouble(Node::cpu).sum();
     Counts counts = nodes.stream().map(Node::counts).reduce(Counts.NONE, Counts::plus);
-    long written = nodes.stream().mapToLong(Node::bytesWritten).sum();
     figures.add("clientCpuSeconds", "CPU seconds, client", client, 2);
     for (int i = 0; i < nodes.size(); i++) {
       String name = "node" + BenchCluster.IDS.get(i);
