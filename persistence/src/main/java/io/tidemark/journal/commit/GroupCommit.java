@@ -22,9 +22,9 @@ import java.util.function.Consumer;
  * Writes a group of tasks, flushes them according to the flush policy, and then acknowledges them.
  * Not thread-safe: {@code JournalWriter} serializes the calls.
  *
- * <p>With {@code each-commit}, a group that touches a single log flushes that log. In a larger
- * group, small writes also go into the write-ahead file, and one flush covers them all. Large
- * writes are flushed in their own logs, because writing them twice would cost more.
+ * <p>With {@code each-commit}, a writer with a single busy log flushes that log. With several,
+ * small writes also go into the write-ahead file, and one flush covers them all. Large writes are
+ * flushed in their own logs, because writing them twice would cost more.
  */
 public final class GroupCommit {
   /**
@@ -49,6 +49,12 @@ public final class GroupCommit {
 
   /** From this many bytes in a group on, a log is flushed by itself. */
   static final int LARGE = 128 * 1024;
+
+  /**
+   * After a group of several logs, so many groups of one log use the write-ahead file, too. Their
+   * own flush would also write the log's zeros, which later writes replace in the page cache.
+   */
+  static final int AHEAD_GROUPS = 16;
 
   /**
    * Either a write (with entries) or an action that runs by itself (without entries).
@@ -79,6 +85,7 @@ public final class GroupCommit {
   private final Consumer<SegmentLog> unforced;
   private final StorageMetrics metrics;
   private final DiskProgress progress = new DiskProgress();
+  private int aheadGroupsLeft;
   private long carefulUntilNanos = System.nanoTime();
 
   /**
@@ -204,6 +211,7 @@ public final class GroupCommit {
         SegmentLog log = logs.log(entries.persistenceId());
         if (ahead != null && entries.boundary() == AtomicEntries.Boundary.ALL_FILES) {
           ahead.erase();
+          aheadGroupsLeft = 0;
         }
         UnflushedWrite placed =
             log.append(entries, policy == FlushPolicy.EACH_COMMIT || entries.size() <= SMALL);
@@ -224,11 +232,13 @@ public final class GroupCommit {
     List<SegmentLog> alone = new ArrayList<>();
     List<SegmentLog> together = new ArrayList<>();
     group.forEach((log, written) -> (written.bytes < LARGE ? together : alone).add(log));
-    if (together.size() > 1) {
+    boolean usesAhead = together.size() > 1 || aheadGroupsLeft > 0;
+    aheadGroupsLeft = together.size() > 1 ? AHEAD_GROUPS : Math.max(0, aheadGroupsLeft - 1);
+    if (usesAhead) {
       together.forEach(log -> attempt(group.get(log), log::forceNames));
       together.removeIf(log -> group.get(log).failure != null);
     }
-    if (together.size() > 1 && writeAhead(group, together)) {
+    if (usesAhead && writeAhead(group, together)) {
       for (SegmentLog log : together) {
         attempt(group.get(log), () -> log.isAhead(group.get(log).lastSequenceNr));
       }

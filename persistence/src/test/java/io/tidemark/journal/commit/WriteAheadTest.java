@@ -119,6 +119,30 @@ class WriteAheadTest {
   }
 
   @Test
+  void soon_after_a_group_of_several_logs_a_single_write_is_flushed_ahead_too() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    commit(task("a", 2, "a2"));
+    loseSegmentContents();
+
+    restart();
+
+    assertEquals(List.of("1=a1", "2=a2"), fixture.read("a", 1));
+  }
+
+  @Test
+  void a_log_that_stays_alone_is_no_longer_written_twice() throws IOException {
+    commit(task("a", 1, "a1"), task("b", 1, "b1"));
+    for (int i = 0; i < GroupCommit.AHEAD_GROUPS; i++) {
+      commit(task("a", 2 + i, "soon"));
+    }
+
+    commit(task("a", 2 + GroupCommit.AHEAD_GROUPS, "later"));
+
+    String written = Files.readString(aheadFiles().get(0), StandardCharsets.ISO_8859_1);
+    assertFalse(written.contains("later"));
+  }
+
+  @Test
   void a_torn_record_and_all_later_records_count_as_unacknowledged() throws IOException {
     commit(task("a", 1, "ax1"), task("b", 1, "bx1"));
     commit(task("a", 2, "ax2"), task("b", 2, "bx2"));
