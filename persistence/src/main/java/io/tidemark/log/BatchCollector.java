@@ -137,7 +137,7 @@ abstract class BatchCollector implements EntrySource.Visitor {
     boolean add(RecordBatch batch, int bytesAfter) {
       int size = bytes + batch.sizeInBytes();
       if (size > found.capacity()) {
-        int room = size < LARGE ? 2 * size : Math.max(2 * size, ANSWER);
+        int room = size < LARGE ? 2 * size : Math.max(4 * size, ANSWER);
         found = ByteBuffer.allocate(Math.max(size, Math.min(room, maxBytes))).put(found.flip());
       }
       found.put(batch.buffer());
