@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.journal.StreamId;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.ReplicatedState;
 import io.tidemark.coordinator.StateHost;
@@ -178,7 +179,7 @@ final class JournalWatch {
         Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
         succeed(last.snapshot(id));
         succeed(last.state(id));
-        succeed(last.write(id, succeed(last.recover(id)), 1));
+        recoverAndWrite(last, id);
       }
     }
     until(() -> missing() == null);
@@ -188,6 +189,23 @@ final class JournalWatch {
             throw new Violation("61", text + " was refused, but is committed");
           }
         });
+  }
+
+  /**
+   * A write whose caller has given up may still be on its way. Then the refusal is right, and the
+   * entity recovers again.
+   */
+  private void recoverAndWrite(JournalUser user, String id) {
+    StreamId stream = StreamId.Kind.EVENTS.of(id);
+    long highest = succeed(user.recover(id));
+    CompletableFuture<Long> write = user.write(id, highest, 1);
+    CompletableFuture<ErrorCode> error = write.handle((done, it) -> JournalUser.errorOf(it));
+    if (succeed(error) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+        && history(stream).last(stream).head().number() != highest) {
+      recoverAndWrite(user, id);
+    } else {
+      succeed(write);
+    }
   }
 
   private void requireIndexed(StreamId id) {
