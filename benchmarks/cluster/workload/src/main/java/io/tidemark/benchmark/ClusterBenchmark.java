@@ -106,7 +106,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
     }
     for (int run = 1; run <= runs; run++) {
       for (String contestant : contestants) {
-        if (plan.workload == Plan.Workload.THROUGHPUT) {
+        // In turns, each run gets the pages that the run before has just freed.
+        if (plan.workload == Plan.Workload.THROUGHPUT && !plan.turns) {
           memory.fill();
         }
         System.out.printf(
