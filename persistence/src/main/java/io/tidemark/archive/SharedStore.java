@@ -17,7 +17,9 @@ import java.util.function.Supplier;
  * cluster's folder fail unless the store has such an object of another node.
  */
 public final class SharedStore implements ObjectStore {
-  private static final long FIRST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(20);
+  /** A count and not a time: a store that is slow for this node is slow for the others, too. */
+  private static final int FIRST_LOOKS = 300;
+
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ObjectStore store;
@@ -67,9 +69,8 @@ public final class SharedStore implements ObjectStore {
     if (!name.startsWith(clusterId.get() + "/") || !hasOtherNodes.getAsBoolean()) {
       return;
     }
-    long until = System.nanoTime() + FIRST_WAIT_NANOS;
-    while (!announce()) {
-      if (!waits || System.nanoTime() - until > 0) {
+    for (int looks = 1; !announce(); looks++) {
+      if (!waits || looks == FIRST_LOOKS) {
         waits = false;
         throw new ObjectStoreException(
             ("no other node writes to the store %s of node %d. Give all nodes the same"

@@ -6,10 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +46,30 @@ class SharedStoreTest {
 
     assertTrue(failure.getMessage().contains("mount a directory"), failure::toString);
     assertEquals(List.of(FOLDER + "first"), store.list(FOLDER, "", 10));
+  }
+
+  @Test
+  @Tag("long")
+  void a_store_whose_first_answer_is_slow_is_not_taken_for_the_wrong_one() {
+    AtomicInteger looks = new AtomicInteger();
+    DirectoryStore mount = new DirectoryStore(disk.resolve("mount"));
+    InvocationHandler slowAtFirst =
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(mount, arguments);
+          if (method.getName().equals("list") && looks.incrementAndGet() == 1) {
+            TimeUnit.SECONDS.sleep(21);
+            storeOf(2, true).announce();
+          }
+          return result;
+        };
+    var slow =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, slowAtFirst);
+
+    new SharedStore(slow, 1, () -> CLUSTER, () -> true).put(FOLDER + "first", List.of());
+
+    assertEquals(List.of(FOLDER + "first"), mount.list(FOLDER, "", 10));
   }
 
   @Test
