@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,12 @@ class RestoredTransfersTest {
   private record Taken(Backup backup, Map<String, Long> acknowledged) {}
 
   private final List<Taken> taken = new ArrayList<>();
+
+  /** Without a cluster they would spin, beside the next tests of this JVM. */
+  @AfterEach
+  void stopTellers() {
+    tellers.forEach(Teller::cancel);
+  }
 
   @Test
   void each_restored_moment_has_whole_transfers_and_the_right_balances() throws Exception {

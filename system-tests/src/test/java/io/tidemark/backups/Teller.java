@@ -68,8 +68,13 @@ final class Teller {
     return done;
   }
 
-  void stop() throws Exception {
+  void cancel() {
     stopped = true;
+  }
+
+  /** Returns when its last transfer has ended. */
+  void stop() throws Exception {
+    cancel();
     thread.get();
   }
 }
