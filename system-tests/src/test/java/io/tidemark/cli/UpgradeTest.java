@@ -15,10 +15,12 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,7 +85,9 @@ class UpgradeTest {
                 "--node-option=-XX:-BytecodeVerificationRemote",
                 // A busy machine may stop a healthy node for seconds.
                 "--node-option=-Dtidemark.controller.session-timeout=10s",
-                "--node-option=-Dtidemark.replication.slow-follower-time-max=5s"));
+                "--node-option=-Dtidemark.replication.slow-follower-time-max=5s",
+                "--node-option=-Dakka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout=30s",
+                "--node-option=-Dakka.coordinated-shutdown.phases.cluster-exiting.timeout=30s"));
 
     List<String> steps =
         List.of(
@@ -95,7 +99,10 @@ class UpgradeTest {
             "the feature level is " + (OlderBuild.LEVEL + 1),
             "refused: tidemark node: Tidemark " + OlderBuild.VERSION);
 
-    assertEquals(0, bench.awaitExitWhileItReports(), () -> bench.output() + bench.error());
+    assertEquals(
+        0,
+        bench.awaitExitWhileItReports(),
+        () -> bench.output() + errorsOfNodes(dir.resolve("output")) + bench.error());
     System.out.println(bench.error() + bench.output());
     steps.forEach(
         step ->
@@ -106,5 +113,21 @@ class UpgradeTest {
     }
     LOADS.forEach(it -> assertTrue(found.get(it + "Operations").intValue() > 0, found::toString));
     bench.assertNothingLeft();
+  }
+
+  /** Their logs are deleted with the test's directory. */
+  private static String errorsOfNodes(Path output) {
+    try (Stream<Path> files = Files.list(output)) {
+      List<String> errors = new ArrayList<>();
+      for (Path log : files.filter(it -> it.toString().endsWith(".log")).toList()) {
+        Files.readAllLines(log).stream()
+            .filter(it -> it.contains("ERROR"))
+            .limit(10)
+            .forEach(it -> errors.add(log.getFileName() + ": " + it + "\n"));
+      }
+      return String.join("", errors);
+    } catch (IOException e) {
+      return "the nodes' logs cannot be read: " + e;
+    }
   }
 }
