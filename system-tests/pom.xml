@@ -213,9 +213,9 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- Each test with Kafka's clients runs up to seven processes, so these run one at a time.
+      <!-- These tests fill two cores with up to seven processes each, so they run one at a time.
            Tests that are chosen by name would run in both executions. -->
-      <id>interop-alone</id>
+      <id>large-tests-alone</id>
       <activation>
         <property>
           <name>!test</name>
@@ -232,18 +232,24 @@
                 <configuration>
                   <excludes>
                     <exclude>**/interop/*</exclude>
+                    <exclude>**/backups/*</exclude>
+                    <exclude>**/cli/UpgradeTest</exclude>
+                    <exclude>**/cli/BenchTest</exclude>
                     <exclude>**/*$*</exclude>
                   </excludes>
                 </configuration>
               </execution>
               <execution>
-                <id>interop</id>
+                <id>alone</id>
                 <goals>
                   <goal>test</goal>
                 </goals>
                 <configuration>
                   <includes>
                     <include>**/interop/*Test</include>
+                    <include>**/backups/*Test</include>
+                    <include>**/cli/UpgradeTest</include>
+                    <include>**/cli/BenchTest</include>
                   </includes>
                   <forkCount>1</forkCount>
                 </configuration>

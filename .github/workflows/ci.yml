@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 0"
 
 permissions:
   contents: read
@@ -27,7 +29,7 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && 'all' || '' }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -7,17 +7,26 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
 class AttackTest {
-  /** Less with TLS, whose ciphers are slow without the second compiler. */
-  @ParameterizedTest
-  @ValueSource(strings = {"secret --moves 1000", "tls --moves 400 --hoarders 20"})
-  void a_hostile_client_cannot_stop_a_node_move_the_controller_or_read_a_record(
-      String security, @TempDir Path dir) throws Exception {
+  @TempDir private Path dir;
+
+  @Test
+  void a_hostile_client_cannot_stop_a_node_move_the_controller_or_read_a_record() throws Exception {
+    attack("secret --moves 1000");
+  }
+
+  /** Fewer moves, because the ciphers are slow without the second compiler. */
+  @Test
+  @Tag("weekly")
+  void the_same_holds_with_tls() throws Exception {
+    attack("tls --moves 400 --hoarders 20");
+  }
+
+  private void attack(String security) throws Exception {
     // The timeouts are long, so that other tests on the same machine cause no election.
     String arguments =
         """

@@ -52,6 +52,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("weekly")
   void restarted_nodes_serve_the_whole_backlog() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
@@ -65,6 +66,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("weekly")
   void a_client_that_connects_as_a_node_reads_all_its_records() throws Exception {
     CommandLineProcess bench =
         start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
@@ -76,6 +78,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("weekly")
   void replicas_have_the_same_values_after_overwrites_and_passes() throws Exception {
     CommandLineProcess bench =
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
@@ -120,6 +123,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("weekly")
   void every_partition_takes_writes_through_a_kill_and_a_restart() throws Exception {
     // A long session, because a busy machine may stop a healthy node for seconds.
     CommandLineProcess bench =

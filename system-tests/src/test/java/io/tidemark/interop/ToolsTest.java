@@ -25,6 +25,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs the commands of {@code tools.txt} against Kafka and Tidemark, and compares their output. */
 @Tag("long")
+@Tag("weekly")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ToolsTest {
   private static final Pattern STEP = Pattern.compile("(\\S+) (.*?)(?: < (\\S+))? (=>|~>) (.*)");
