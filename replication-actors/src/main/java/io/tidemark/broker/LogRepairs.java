@@ -23,8 +23,8 @@ import java.util.function.Predicate;
  * ELR. The replica then stops, its log is moved to a separate folder, and it starts again with an
  * empty log that it copies from its leader.
  *
- * <p>Invariants: a log is moved only while another replica leads, and this one is neither in sync
- * nor eligible. So the last replica with a partition's records always keeps them. A record of a
+ * <p>Invariants: a log is moved only while another replica leads or a backup is being read, and
+ * this one is neither in sync nor eligible. So the last replica with a partition's records always keeps them. A record of a
  * moved log is deleted only when the new log has it.
  */
 final class LogRepairs {
@@ -138,16 +138,22 @@ final class LogRepairs {
   }
 
   /**
-   * Returns whether the controller has removed this replica from ISR and ELR, and another one can
-   * restore it.
+   * Returns whether the controller has removed this replica from ISR and ELR, and another one or a
+   * backup can restore it.
    */
-  boolean isAbandoned(PartitionState state) {
+  boolean isAbandoned(PartitionId partition, MetadataImage image) {
+    PartitionState state = image.partition(partition);
     return state != null
         && state.offline().contains(self)
-        && state.leader() != PartitionState.NO_LEADER
+        && (state.leader() != PartitionState.NO_LEADER || isFilled(partition, image))
         && state.leader() != self
         && !state.isr().contains(self)
         && !state.elr().contains(self);
+  }
+
+  /** Returns whether the log is being read from a backup, so that it has no records of its own. */
+  static boolean isFilled(PartitionId partition, MetadataImage image) {
+    return image.backups().fills(partition.topicId());
   }
 
   /** Returns the replicas whose replacement begins now. */
@@ -157,9 +163,10 @@ final class LogRepairs {
     for (Map.Entry<PartitionId, Repair> entry : damaged.entrySet()) {
       Repair repair = entry.getValue();
       PartitionState state = image.partition(entry.getKey());
+      repair.replaceable |= isFilled(entry.getKey(), image);
       if (repair.attempts.isRunning()) {
         repair.attempts.timePassed(now, out);
-      } else if (repair.replaceable && isAbandoned(state)) {
+      } else if (repair.replaceable && isAbandoned(entry.getKey(), image)) {
         if (now >= repair.dueAt) {
           out.add(new BrokerEffect.QuarantineLog(entry.getKey()));
           repair.dueAt = now + AGAIN_NANOS;

@@ -160,8 +160,12 @@ final class ReplicaLogs {
       Log log = logs.get(partition);
       PartitionState state = image.partition(partition);
       boolean isOffline = state.offline().contains(self);
-      boolean isAbandoned = repairs.isAbandoned(state);
-      if (repairs.stepsAside(partition)
+      boolean isAbandoned = repairs.isAbandoned(partition, image);
+      if (repairs.isDamaged(partition) && LogRepairs.isFilled(partition, image)) {
+        if (!isOffline) {
+          offline.add(partition);
+        }
+      } else if (repairs.stepsAside(partition)
           && (isAbandoned || OfflineReplicas.hasOtherInSyncReplica(image, partition, self))) {
         // A replica that is being mended stays eligible: it may be the best one that is left.
         if (repairs.isReplaceable(partition) && !isAbandoned) {

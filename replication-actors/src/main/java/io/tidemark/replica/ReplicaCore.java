@@ -347,7 +347,9 @@ public class ReplicaCore {
       walk(ask.token(), read.walk(), step);
       return;
     }
+    // The broker may still replace the log of a replica that it sees as offline.
     if (role instanceof RestoringCore restoring
+        && !view.state().offline().contains(self)
         && request.equals(
             new BackupRequest(partition, leaderEpoch(), BackupRequest.Kind.RESTORED, 0))) {
       step.answer(ask.token(), restoring.progress());

@@ -104,6 +104,18 @@ class LogRepairsTest {
   }
 
   @Test
+  void the_only_log_is_replaced_while_it_is_read_from_a_backup() {
+    state(PartitionState.NO_LEADER, List.of(), List.of(), List.of(SELF));
+    cannotBeMended();
+    assertEquals(List.of(), repairs.step(image, 0, out));
+
+    image = image.apply(image.nextOffset(), new MetadataRecord.TopicRestored(ID.topicId(), true));
+
+    assertEquals(List.of(ID), repairs.step(image, 0, out));
+    assertTrue(out.contains(new BrokerEffect.QuarantineLog(ID)));
+  }
+
+  @Test
   void a_late_answer_mends_the_log_after_the_next_broker_was_asked() {
     repairs.found(ID);
     attempt(0, new MendProgress.Lacks(RANGE));

@@ -137,6 +137,11 @@ class SimulationTest {
   }
 
   @Test
+  void a_restore_ends_although_the_only_log_of_a_partition_is_damaged() {
+    isWell(run(1798357481144441L, Profile.BACKUP, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 

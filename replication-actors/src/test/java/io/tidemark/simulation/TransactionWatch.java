@@ -103,9 +103,15 @@ final class TransactionWatch {
     }
     long highWatermark = replica.core().highWatermark();
     long stable = log.lastStableOffset(highWatermark);
+    // A log that started within a transaction learns its true start with the leader's remote part.
+    boolean learnsOfDeletedStart =
+        log.hasRemotePart()
+            && log.localStartOffset() == log.endOffset()
+            && log.transactions().firstOpenOffset() < log.startOffset();
     check(
         stable <= highWatermark
             && (stable >= replica.seen.stable
+                || learnsOfDeletedStart
                 || highWatermark < replica.seen.stableAt
                 || wasUnclean(replica.partition)),
         "18",
