@@ -24,8 +24,8 @@ import java.util.function.Predicate;
  * empty log that it copies from its leader.
  *
  * <p>Invariants: a log is moved only while another replica leads or a backup is being read, and
- * this one is neither in sync nor eligible. So the last replica with a partition's records always keeps them. A record of a
- * moved log is deleted only when the new log has it.
+ * this one is neither in sync nor eligible. So the last replica with a partition's records always
+ * keeps them. A record of a moved log is deleted only when the new log has it.
  */
 final class LogRepairs {
   /** Interval for retries, because the replica may have to stop first, and the disk may fail. */

@@ -46,6 +46,7 @@ final class PendingProduces {
   private final PendingBatches gathered;
   private final Deque<Waiting> forLeader = new ArrayDeque<>();
   private final Deque<Waiting> forAll = new ArrayDeque<>();
+  private final FirstBatches firstBatches = new FirstBatches();
   private ProducerStates producers;
 
   private int pendingBytes;
@@ -152,6 +153,14 @@ final class PendingProduces {
       fail(token, ErrorCode.INVALID_PRODUCER_EPOCH, message, step);
     } else if (!(verdict instanceof Verdict.Accept)) {
       throw new IllegalArgumentException("unknown verdict " + verdict);
+    } else if (batch.hasProducerId()
+        && !producers.asMap().containsKey(batch.producerId())
+        && !firstBatches.admits(batch)) {
+      // All clients retry this error, and know from it that nothing was written.
+      String message =
+          "the leader has no batch of producer %d before sequence %d; retry from the first one that has no result"
+              .formatted(batch.producerId(), batch.baseSequence());
+      fail(token, ErrorCode.NOT_ENOUGH_REPLICAS, message, step);
     } else {
       applyTimestampRules(token, acks, batch, ask.wallClockMs(), step);
     }

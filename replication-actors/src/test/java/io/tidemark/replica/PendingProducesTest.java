@@ -34,6 +34,11 @@ class PendingProducesTest {
     return scenario.produce(A, acks, batchOf(PRODUCER, 0, sequence, values));
   }
 
+  private void refusedOnce(int sequence) {
+    assertEquals(
+        ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, sequence, "m")));
+  }
+
   private void followerHas(long offset) {
     scenario.fetchAs(B, A, offset, 0);
   }
@@ -146,7 +151,22 @@ class PendingProducesTest {
   }
 
   @Test
-  void any_sequence_of_an_unknown_producer_is_accepted() {
+  void a_batch_that_has_overtaken_the_first_one_of_its_producer_does_not_lock_it_out() {
+    long early = write(Acks.LEADER, 1, "second");
+    long first = write(Acks.LEADER, 0, "first");
+    long second = write(Acks.LEADER, 1, "second");
+    scenario.pump();
+
+    assertEquals(0, offsetOf(first));
+    assertEquals(1, offsetOf(second));
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(early));
+  }
+
+  @Test
+  void an_unknown_producer_begins_with_the_lowest_sequence_that_it_repeats() {
+    write(Acks.LEADER, 42, "m");
+    write(Acks.LEADER, 41, "m");
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(write(Acks.LEADER, 42, "m")));
     long written = write(Acks.LEADER, 41, "m");
     scenario.pump();
 
@@ -155,6 +175,7 @@ class PendingProducesTest {
 
   @Test
   void sequence_numbers_wrap_to_zero_after_the_maximum() {
+    refusedOnce(Integer.MAX_VALUE - 1);
     write(Acks.LEADER, Integer.MAX_VALUE - 1, "last but one", "last");
     long wrapped = write(Acks.LEADER, 0, "first again");
     scenario.pump();
@@ -164,6 +185,7 @@ class PendingProducesTest {
 
   @Test
   void a_batch_may_span_the_sequence_wraparound() {
+    refusedOnce(Integer.MAX_VALUE);
     write(Acks.LEADER, Integer.MAX_VALUE, "last", "first again");
     long next = write(Acks.LEADER, 1, "second");
     scenario.pump();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.kafka.ThreeBrokers;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,9 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -143,16 +146,44 @@ class RollingRestartTest {
           () -> {
             boolean isLast = changing.isDone();
             IntStream.range(0, PARTITIONS)
-                .forEach(it -> producer.send(new ProducerRecord<>(topic, it, null, "v")));
+                .mapToObj(it -> new ProducerRecord<String, String>(topic, it, null, "v"))
+                .forEach(it -> producer.send(it, this::onCompletion));
             written[0] += PARTITIONS;
             return isLast;
           });
       changing.get();
     }
-    until(
-        () ->
-            !disturbances.isEmpty()
-                || committed.values().stream().allMatch(it -> it.size() == written[0]));
+    try {
+      until(
+          () ->
+              !disturbances.isEmpty()
+                  || committed.values().stream().allMatch(it -> it.size() == written[0]));
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(written[0] + " records were written, but " + progress(), e);
+    }
     return written[0];
+  }
+
+  private void onCompletion(RecordMetadata record, Exception failure) {
+    if (failure != null) {
+      disturbances.add("the producer failed with " + failure);
+    }
+  }
+
+  /** What each member's group has committed, and where in Kafka's consumer the member is. */
+  private List<String> progress() {
+    return members.stream()
+        .map(
+            it ->
+                "%s has %d, in %s"
+                    .formatted(
+                        it.getName(),
+                        committed.get(it.group).size(),
+                        Arrays.stream(it.getStackTrace())
+                            .filter(frame -> frame.getClassName().endsWith(".KafkaConsumer"))
+                            .map(StackTraceElement::getMethodName)
+                            .findFirst()
+                            .orElse("no call")))
+        .toList();
   }
 }
