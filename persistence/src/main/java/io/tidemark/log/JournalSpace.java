@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
@@ -93,6 +94,7 @@ final class JournalSpace {
                             failure.cause());
                   }
                   return Behaviors.stopped();
-                })));
+                }),
+            DispatcherSelector.sameAsParent()));
   }
 }

@@ -121,7 +121,8 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
                       controller.tell(new ControllerReplica.Resign());
                       leave.replyTo().tell(left);
                       return Behaviors.stopped();
-                    }));
+                    }),
+                DispatcherSelector.sameAsParent());
     broker.tell(new BrokerNode.Leave(handOverController));
     return this;
   }

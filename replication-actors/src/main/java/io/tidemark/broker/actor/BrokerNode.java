@@ -2,6 +2,7 @@ package io.tidemark.broker.actor;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -187,7 +188,8 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
                     setup.remote(),
                     (request, answer) -> broker.tell(new Control(request, answer::accept)),
                     running::limitCompaction)),
-            "coordinators");
+            "coordinators",
+            DispatcherSelector.sameAsParent());
     timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.broker.actor;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.broker.BrokerStatus;
@@ -43,6 +44,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContextExecutor;
 
 /** The API of this process's broker. It forwards each request to the responsible actor. */
 public final class LocalBroker implements BrokerApi {
@@ -51,6 +53,10 @@ public final class LocalBroker implements BrokerApi {
   private static final Duration DESCRIBE = Duration.ofSeconds(3);
 
   private final ActorSystem<?> system;
+
+  /** Not the default dispatcher, which the application may block. */
+  private final ExecutionContextExecutor threads;
+
   private final Consumer<BrokerMessage> broker;
   private final LocalReplicas replicas;
   private final Supplier<MetadataImage> image;
@@ -67,6 +73,8 @@ public final class LocalBroker implements BrokerApi {
       Supplier<MetadataImage> image,
       RequestGate gate) {
     this.system = system;
+    this.threads =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.dispatcher"));
     this.broker = broker;
     this.replicas = replicas;
     this.image = image;
@@ -110,10 +118,7 @@ public final class LocalBroker implements BrokerApi {
     Cancellable timer =
         system
             .scheduler()
-            .scheduleOnce(
-                limit,
-                () -> once(isOver, () -> woken.accept(Optional.empty())),
-                system.executionContext());
+            .scheduleOnce(limit, () -> once(isOver, () -> woken.accept(Optional.empty())), threads);
     beyond.forEach(
         (partition, offset) -> {
           Runnable wake =
@@ -236,8 +241,7 @@ public final class LocalBroker implements BrokerApi {
             DESCRIBE,
             system.scheduler())
         .whenCompleteAsync(
-            (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)),
-            system.executionContext());
+            (found, silence) -> guarded(answer).accept(Optional.ofNullable(found)), threads);
   }
 
   @Override
