@@ -22,6 +22,12 @@ class SlowFollowers {
   private static final int PAUSE_GROWTH = 4;
 
   /**
+   * The pause grows only if a follower is late within so many first pauses of its return. A node
+   * that stops once a minute for its collector must not stay outside most of the time.
+   */
+  private static final int SOON_PAUSES = 5;
+
+  /**
    * A probation lasts at most this many first pauses. Under full load, a healthy follower may keep
    * up only while the leader waits for it.
    */
@@ -142,7 +148,7 @@ class SlowFollowers {
 
   private void beginProbation(Follower it, long now) {
     if (!it.onProbation) {
-      boolean again = it.pauseNanos > 0 && now - it.probationUntil < longestNanos();
+      boolean again = it.pauseNanos > 0 && now - it.probationUntil < SOON_PAUSES * firstPauseNanos;
       it.pauseNanos =
           again ? Math.min(PAUSE_GROWTH * it.pauseNanos, longestNanos()) : firstPauseNanos;
       it.onProbation = true;

@@ -129,6 +129,18 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
+  void a_follower_that_pauses_twice_a_minute_returns_after_2_s_each_time() {
+    lead(2);
+    for (int i = 0; i < 3; i++) {
+      holdUpOneWrite(C);
+
+      pass(2_000);
+      assertEquals(Set.of(A, B, C), isr());
+      pass(28_000);
+    }
+  }
+
+  @Test
   void a_follower_on_probation_replaces_one_that_hangs() {
     lead(2);
     holdUpOneWrite(C);

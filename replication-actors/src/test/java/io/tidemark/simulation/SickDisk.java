@@ -272,7 +272,10 @@ final class SickDisk {
     int count = shrinks.merge(partition, 1, Integer::sum);
     // A failed log that min ISR needs is tried again and again.
     boolean isRetried = kind == Kind.FULL && !hasSpareReplica();
-    if (!isRetried && count > (followsPausedNode ? Kind.LONG_PAUSES : kind).shrinks) {
+    // A disk that is within the limit for most writes returns, after pauses of 2 and of 8 s.
+    boolean isNearLimit = kind == Kind.SLOW && sick.flushNanos < 200 * MS;
+    int allowed = isNearLimit ? 3 : (followsPausedNode ? Kind.LONG_PAUSES : kind).shrinks;
+    if (!isRetried && count > allowed) {
       throw new Violation(
           "33",
           "the ISR of %s has shrunk %d times (%s: %s)".formatted(partition, count, sick, kind));
