@@ -44,6 +44,7 @@ public final class Chaos {
   private static final long CALM_NANOS = MILLISECONDS.toNanos(2_500);
 
   private static final long REPORT_NANOS = SECONDS.toNanos(10);
+  private static final long SAMPLE_NANOS = SECONDS.toNanos(120);
   private static final int INTERVALS = 1_000;
   private static final long MIN_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
 
@@ -55,6 +56,7 @@ public final class Chaos {
   private Progress progress;
   private Health health;
   private Resources.Source resources;
+  private long sampledAt;
 
   /** Prepares the nodes, which must not run yet. */
   public Chaos(Plan plan, List<Load> loads, NodeProcesses nodes) throws IOException {
@@ -113,7 +115,6 @@ public final class Chaos {
     if (!awaitRecovery("the start")) {
       throw new IllegalStateException("the loads do not work even without faults");
     }
-    log.timelines.values().forEach(Timeline::takeLongestStall);
     nemesis.takeEnded();
     log.start = System.nanoTime();
     sampleResources();
@@ -186,10 +187,9 @@ public final class Chaos {
       report(
           "  recovered in %.1f s; nodes that ended: %s; longest stalls in ms: %s"
               .formatted((System.nanoTime() - healedAt - CALM_NANOS) / 1e9, ended, stalls));
-      sampleResources();
     }
     log.end = System.nanoTime();
-    return recovered;
+    return recovered && (log.end - sampledAt < SAMPLE_NANOS || sampleResources());
   }
 
   private boolean awaitRecovery(String cause) throws Exception {
@@ -229,7 +229,12 @@ public final class Chaos {
     } while (System.nanoTime() - time < 0);
   }
 
-  private void sampleResources() throws Exception {
+  /**
+   * A sample makes each node pause for its collector, which must not count for the next episode.
+   * Returns whether the cluster has recovered from that.
+   */
+  private boolean sampleResources() throws Exception {
+    sampledAt = System.nanoTime();
     try {
       for (int id = 1; id <= nodes.count(); id++) {
         log.resources.add(resources.of(id));
@@ -238,7 +243,10 @@ public final class Chaos {
       // A node has just exited. The run must go on, so that it is counted.
       report("  no sample of the resources: " + e.getMessage());
     }
+    boolean recovered = awaitRecovery("a sample of the resources");
+    log.timelines.values().forEach(Timeline::takeLongestStall);
     log.end = System.nanoTime();
+    return recovered;
   }
 
   private void checkLoads() {
