@@ -18,6 +18,7 @@ import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.quorum.QuorumMember.Bootstrap;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 
@@ -27,7 +28,8 @@ import java.util.Objects;
  * states.
  *
  * <p>Invariant: while a promise (epoch, leader, vote, voters) is being written to disk, all other
- * inputs wait in order. They are handled after the promise is durable.
+ * inputs wait in order. They are handled after the promise is durable. Only fetches may be refused
+ * before.
  */
 public final class QuorumCore {
   /** Maximum number of waiting inputs; further ones are dropped, as a network would. */
@@ -38,6 +40,8 @@ public final class QuorumCore {
 
   /** The same while the others have a leader. */
   private static final long RECOVER_LATER_NANOS = 2_000_000_000;
+
+  private static final String NOT_LEADER = "this member does not lead the quorum";
 
   private final QuorumMember me;
   private final Roles roles;
@@ -99,6 +103,9 @@ public final class QuorumCore {
       roles.resignForDisk("holds up records that the other voters have flushed", step);
     }
     reader.step(reportedLeader, reportedEpoch, step);
+    if (!isListening() && reader.leader() != Roles.NO_NODE) {
+      referToLeader(step);
+    }
     if (nowNanos >= recoverAt()) {
       failedAt = -1;
       step.add(new QuorumEffect.RecoverLog());
@@ -114,6 +121,22 @@ public final class QuorumCore {
    */
   public void applied(long endOffset) {
     reader.applied(endOffset);
+  }
+
+  /**
+   * Nobody tells observers of an election. They learn of it from the old leader, whose disk must
+   * not delay that. This answer promises nothing.
+   */
+  private void referToLeader(QuorumStep step) {
+    CurrentLeader leader = new CurrentLeader(reader.leader(), reader.epoch());
+    for (Iterator<QuorumInput> inputs = waiting.iterator(); inputs.hasNext(); ) {
+      if (inputs.next() instanceof QuorumInput.Asked ask) {
+        inputs.remove();
+        step.answer(
+            ask.token(),
+            ask.request().refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, leader, NOT_LEADER));
+      }
+    }
   }
 
   private long recoverAt() {
@@ -224,10 +247,7 @@ public final class QuorumCore {
       return;
     }
     ErrorCode error = checkAsNonLeader(request.partition(), request.leaderEpoch());
-    step.answer(
-        token,
-        request.refused(
-            error, new CurrentLeader(leaderId(), epoch()), "this member does not lead the quorum"));
+    step.answer(token, request.refused(error, new CurrentLeader(leaderId(), epoch()), NOT_LEADER));
   }
 
   private void answered(long requestId, ReplicaResponse response, QuorumStep step) {

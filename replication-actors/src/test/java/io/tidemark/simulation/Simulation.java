@@ -6,6 +6,7 @@ import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.replica.ReplicaCore;
 import io.tidemark.simulation.Scheduler.Event;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,6 +139,10 @@ final class Simulation {
                   transactions.answered(replica, request, response);
                   network.send(to, from, response, () -> answer.accept(response));
                 });
+          } else if (profile == Profile.DISKS && node(to).isUp()) {
+            // As a real node does. Silence is a further fault, and this profile times a single one.
+            ReplicaResponse refusal = ReplicaCore.refusedWithoutReplica(request);
+            network.send(to, from, refusal, () -> answer.accept(refusal));
           }
         });
   }

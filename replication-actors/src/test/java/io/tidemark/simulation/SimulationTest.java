@@ -142,6 +142,12 @@ class SimulationTest {
   }
 
   @Test
+  void an_observer_finds_the_successor_of_a_controller_whose_disk_is_slow_or_full() {
+    isWell(run(1798364360079483L, Profile.DISKS, Mutant.NONE, new Coverage()));
+    isWell(run(1798364517208193L, Profile.DISKS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
