@@ -14,6 +14,7 @@ import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -343,6 +344,26 @@ class InSyncReplicas implements CommitRule {
                     kept,
                     settings.slowFollowerTimeMaxMs())));
     propose(kept, leader, step);
+  }
+
+  /**
+   * Removes followers that hold up a {@link LeadershipCheck} which enough replicas have answered.
+   * Without a write, reads would wait for them for the whole lag time.
+   */
+  void maybeDropSilent(Collection<Integer> silent, LeaderCore leader, Step step) {
+    Set<Integer> kept = new LinkedHashSet<>(committed);
+    if (kept.removeAll(silent)
+        && kept.size() >= enough()
+        && proposed == null
+        && step.now() >= retryAt) {
+      silent.forEach(replica -> slow.wasSilent(replica, step.now()));
+      step.add(
+          new Report(
+              true,
+              "removing brokers %s from the in-sync replicas: they do not answer, and hold up reads of the latest offset"
+                  .formatted(silent)));
+      propose(kept, leader, step);
+    }
   }
 
   /** The highest offset that this leader and enough followers have; −1 for none. */

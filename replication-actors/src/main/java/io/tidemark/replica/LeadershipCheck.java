@@ -42,6 +42,7 @@ final class LeadershipCheck {
   private final Map<Long, Integer> questions = new LinkedHashMap<>();
 
   private long requestId;
+  private long beganAt;
   private long askAgainAt;
   private long expiresAt;
 
@@ -72,6 +73,7 @@ final class LeadershipCheck {
     }
     covered = waiting.size();
     isr.electable().forEach(replica -> questions.put(++requestId, replica));
+    beganAt = step.now();
     expiresAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
     ask(step);
     settle(step);
@@ -128,7 +130,9 @@ final class LeadershipCheck {
       takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
       next(step);
     } else if (covered > 0 && step.now() >= askAgainAt) {
-
+      if (step.now() - beganAt >= settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS) {
+        isr.maybeDropSilent(questions.values(), leader, step);
+      }
       ask(step);
     }
   }

@@ -156,6 +156,15 @@ class SlowFollowers {
     }
   }
 
+  /** Begins a probation for a follower that has held up something else than a write. */
+  void wasSilent(int replica, long now) {
+    Follower it = followers.get(replica);
+    if (it != null && !it.onProbation) {
+      beginProbation(it, now);
+      it.probationUntil = now + it.pauseNanos;
+    }
+  }
+
   private long longestNanos() {
     return LONGEST_PAUSES * firstPauseNanos;
   }

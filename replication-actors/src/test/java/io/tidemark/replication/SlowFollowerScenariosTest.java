@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ListOffsetsRequest;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +64,22 @@ class SlowFollowerScenariosTest {
     assertEquals(ErrorCode.NONE, scenario.errorOf(token));
     assertEquals(Set.of(A, B), isr());
     assertTrue(scenario.replica(A).warnings.get(0).contains("slow-follower-time-max"));
+  }
+
+  @Test
+  void a_follower_leaves_after_it_has_held_up_a_read_of_the_latest_offset_for_500_ms() {
+    lead(2);
+    scenario.isolate(C);
+    long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    scenario.pump();
+
+    pass(490);
+    assertNull(scenario.listed(token));
+    pass(10);
+
+    assertEquals(ErrorCode.NONE, scenario.listed(token).error());
+    pass(1_000);
+    assertEquals(Set.of(A, B), isr());
   }
 
   @Test
