@@ -82,8 +82,18 @@ public final class RestoredLog {
     // A later trailer may know how a transaction ended that is open in the backup.
     boolean tiers =
         staysTiered(source.topicId(), restore, cut) && found.cleanedHighWatermark() == 0;
-    remote = found.objects().subList(0, tiers ? found.indexOf(part.stable()) : 0);
+    int count = tiers ? found.indexOf(part.stable()) : 0;
+    // A new follower takes its log's start from the last trailer. One that was written after the
+    // backup may know of a later deletion.
+    while (count > 0 && startIn(found.objects().get(count - 1)) > found.start()) {
+      count--;
+    }
+    remote = found.objects().subList(0, count);
     cover = found;
+  }
+
+  private long startIn(ObjectName name) {
+    return ArchivedObject.open(folder, name).trailer().state().startOffset();
   }
 
   /** The objects that the log does not get. It reads them from its own cluster's store later. */

@@ -148,6 +148,11 @@ class SimulationTest {
   }
 
   @Test
+  void a_late_replica_of_a_restored_tiered_topic_ignores_a_deletion_after_the_backup() {
+    isWell(run(1798366773184300L, Profile.BACKUP, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
