@@ -12,14 +12,17 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Kafka's producer sends its second batch without waiting for the result of its first one. */
 @Tag("long")
 class FirstBatchTest {
-  @RegisterExtension static final ThreeBrokers BROKERS = new ThreeBrokers();
+  @RegisterExtension
+  static final ThreeBrokers BROKERS = new ThreeBrokers("tidemark.kafka.auto-create-topics = off");
 
   @Test
+  @Timeout(180)
   void a_producer_that_begins_before_its_leaders_keeps_the_order_of_its_records() throws Exception {
     BROKERS.kit();
     for (int round = 0; round < 5; round++) {
