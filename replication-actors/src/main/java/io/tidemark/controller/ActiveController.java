@@ -88,7 +88,7 @@ final class ActiveController {
       // The quorum is the reason for the delay, not the broker, so the broker must not lose its
       // session.
       if (requested.request() instanceof Heartbeat heartbeat) {
-        heartbeatWhileFull(heartbeat, nowNanos);
+        heartbeatWhileFull(requested, heartbeat, nowNanos, effects);
       }
       effects.add(new Reply(requested.token(), overloaded()));
       return;
@@ -322,10 +322,17 @@ final class ActiveController {
     }
   }
 
-  private void heartbeatWhileFull(Heartbeat heartbeat, long nowNanos) {
+  private void heartbeatWhileFull(
+      Requested requested, Heartbeat heartbeat, long nowNanos, List<ControllerEffect> effects) {
     Broker broker = latest.brokers().get(heartbeat.brokerId());
     if (broker != null && broker.epoch() == heartbeat.brokerEpoch()) {
       sessions.recordHeartbeat(broker.id(), nowNanos);
+      if (broker.fenced() && !heartbeat.wantShutdown()) {
+        // Others end a broker that stays fenced. It learns of its return from the metadata.
+        MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
+        decide(requested, changes, nowNanos, effects);
+        append(changes, effects);
+      }
     }
   }
 
