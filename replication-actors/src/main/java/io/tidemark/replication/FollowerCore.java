@@ -561,8 +561,10 @@ public final class FollowerCore {
 
   /** The append is durable. It counts from now on, and the next fetch acknowledges it. */
   public void persisted(Step step) {
-    highWatermark = clamp(leaderHighWatermark);
-    if (phase != Phase.WRITING || writer.isBusy()) {
+    // A cleaner's event may come before the restart of a log whose end the leader does not have.
+    boolean waits = phase == Phase.WRITING && writer.isBusy();
+    highWatermark = clamp(waits ? highWatermark : leaderHighWatermark);
+    if (phase != Phase.WRITING || waits) {
       return;
     }
     if (!fetchingAhead) {

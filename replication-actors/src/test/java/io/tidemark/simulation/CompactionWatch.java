@@ -234,7 +234,10 @@ final class CompactionWatch {
   private boolean isAtRest(Node node, PartitionId id) {
     MetadataImage image = sim.invariants.image();
     CompactionSettings settings = image.topicsById().get(id.topicId()).config().compaction();
-    if (settings == null || image.partition(id).leader() == PartitionState.NO_LEADER) {
+    // The controller may have moved the replica meanwhile.
+    if (settings == null
+        || image.partition(id).leader() == PartitionState.NO_LEADER
+        || !image.partition(id).replicas().contains(node.id)) {
       return true;
     }
     SimulatedLog log = node.log(id);

@@ -162,8 +162,9 @@ final class ProducerClient implements SimProducer.Shell {
         0,
         response,
         () -> {
+          // After an unclean election, an earlier answer for this offset may not be reported yet.
           epochsOf(request.partition().partition())
-              .put(response.baseOffset(), response.currentLeader().leaderEpoch());
+              .merge(response.baseOffset(), response.currentLeader().leaderEpoch(), Math::min);
           core.answered(requestId, response, sim.now);
         });
   }

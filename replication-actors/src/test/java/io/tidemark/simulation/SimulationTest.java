@@ -153,6 +153,16 @@ class SimulationTest {
   }
 
   @Test
+  void the_end_of_a_cleaning_pass_commits_no_record_of_a_log_that_is_about_to_restart() {
+    isWell(run(1798367548914970L, Profile.COMPACTION, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
+  void a_controller_with_a_full_queue_unfences_a_healthy_node_before_it_is_ended() {
+    isWell(run(1798367548948491L, Profile.LINKS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
