@@ -123,7 +123,8 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Adds partitions. Keys then belong to other partitions, but existing records do not move.
+   * Adds partitions. Keys then belong to other partitions, but existing records do not move. A
+   * producer refuses records for a new partition until it has learned of it; send them again.
    *
    * @param total the new number of partitions
    * @param assignment the brokers of each new partition; empty lets the controller choose
