@@ -28,8 +28,8 @@ import java.util.Objects;
  * states.
  *
  * <p>Invariant: while a promise (epoch, leader, vote, voters) is being written to disk, all other
- * inputs wait in order. They are handled after the promise is durable. Only fetches may be refused
- * before.
+ * inputs wait in order. They are handled after the promise is durable. The only exception is a
+ * fetch, which may be referred to the leader at once.
  */
 public final class QuorumCore {
   /** Maximum number of waiting inputs; further ones are dropped, as a network would. */

@@ -8,8 +8,8 @@ import java.util.Map;
  * Decides with which batch a producer may begin that the log does not know.
  *
  * <p>A sequence above 0 has two causes. The log may have forgotten the producer (KIP-360). Or the
- * batch has overtaken the first one, which went to an earlier leader or came before this one led.
- * That first batch would then be out of order until its producer gives up (KAFKA-15591).
+ * batch has overtaken the producer's first batch during a change of leader. That first batch would
+ * then be out of order until its producer gives up (KAFKA-15591).
  *
  * <p>So such a batch is refused once. Producers retry their batches in order. If the lowest refused
  * sequence comes again, there is no earlier one.

@@ -347,7 +347,7 @@ class InSyncReplicas implements CommitRule {
   }
 
   /**
-   * Removes followers that hold up a {@link LeadershipCheck} which enough replicas have answered.
+   * Removes followers that do not answer a {@link LeadershipCheck}, if enough others have answered.
    * Without a write, reads would wait for them for the whole lag time.
    */
   void maybeDropSilent(Collection<Integer> silent, LeaderCore leader, Step step) {

@@ -22,8 +22,8 @@ class SlowFollowers {
   private static final int PAUSE_GROWTH = 4;
 
   /**
-   * The pause grows only if a follower is late within so many first pauses of its return. A node
-   * that stops once a minute for its collector must not stay outside most of the time.
+   * The pause grows only if a follower is late again soon: within this multiple of the first pause.
+   * A node that stops once a minute for its collector must not stay outside most of the time.
    */
   private static final int SOON_PAUSES = 5;
 
