@@ -205,10 +205,20 @@ class Roles {
         : step.now() + timeout + voteStore.slowDiskNanos() + step.random(timeout);
   }
 
+  /**
+   * The wait until {@code standAt} begins when the vote is durable, because the candidate gets it
+   * only then. Otherwise, a slow disk would use up the time that the winner needs.
+   */
   void unattached(QuorumVote vote, long standAt, QuorumStep step, Consumer<QuorumStep> then) {
     become(UNATTACHED, step);
-    deadline = standAt;
-    voteStore.keep(vote, step, then);
+    long wait = standAt - step.now();
+    voteStore.keep(
+        vote,
+        step,
+        durable -> {
+          deadline = durable.now() + wait;
+          then.accept(durable);
+        });
   }
 
   /** Asks for pre-votes in the current epoch (KIP-996). */

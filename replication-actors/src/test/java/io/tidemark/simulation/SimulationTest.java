@@ -163,6 +163,11 @@ class SimulationTest {
   }
 
   @Test
+  void an_election_ends_although_each_flush_takes_over_a_second_on_all_voters() {
+    isWell(run(1798369319890463L, Profile.DISKS, Mutant.NONE, new Coverage()));
+  }
+
+  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
