@@ -43,6 +43,10 @@ final class SnapshotFetch {
 
   void ask(QuorumStep step) {
     requestId++;
+    send(step);
+  }
+
+  private void send(QuorumStep step) {
     deadline = step.now() + settings.requestTimeoutNanos();
     FetchSnapshotRequest request =
         new FetchSnapshotRequest(
@@ -142,10 +146,10 @@ final class SnapshotFetch {
         && !response.voters().isEmpty();
   }
 
-  /** Repeats a request without an answer, from the current position. */
+  /** Repeats a request without an answer. It keeps its ID, so that a late answer counts. */
   void timePassed(QuorumStep step) {
     if (step.now() >= deadline) {
-      ask(step);
+      send(step);
     }
   }
 

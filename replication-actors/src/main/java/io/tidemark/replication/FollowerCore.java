@@ -323,7 +323,7 @@ public final class FollowerCore {
       highWatermark = clamp(leaderHighWatermark);
       waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
       if (!news && mayPark()) {
-        deadline = send(writer.log(), FetchRequest.PARKED_WAIT_MS, step);
+        deadline = send(requestId + 1, writer.log(), FetchRequest.PARKED_WAIT_MS, step);
       } else {
         fetch(step);
       }
@@ -590,7 +590,7 @@ public final class FollowerCore {
     LogState withInFlight = writer.withInFlight();
     if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
       fetchingAhead = true;
-      aheadDeadline = send(withInFlight, 0, step);
+      aheadDeadline = send(requestId + 1, withInFlight, 0, step);
     }
   }
 
@@ -598,7 +598,10 @@ public final class FollowerCore {
     return Math.max(writer.log().localStartOffset(), Math.min(hw, writer.log().endOffset()));
   }
 
-  /** Abandons a request without an answer, and ends pauses. */
+  /**
+   * Repeats a request without an answer, and ends pauses. A repeated fetch keeps its ID, because it
+   * is for the same log. Otherwise, the answers of a slow leader would always come too late.
+   */
   public void timePassed(Step step) {
     if (step.now() < deadline) {
       return;
@@ -616,7 +619,7 @@ public final class FollowerCore {
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
-    fetch(step);
+    fetch(phase == Phase.FETCHING ? requestId : requestId + 1, step);
   }
 
   public long nextDeadline() {
@@ -642,6 +645,10 @@ public final class FollowerCore {
   }
 
   private void fetch(Step step) {
+    fetch(requestId + 1, step);
+  }
+
+  private void fetch(long id, Step step) {
     fetchingAhead = false;
     long opensAt = mayFetchAt(writer.log(), step.now());
     if (opensAt > step.now()) {
@@ -651,7 +658,7 @@ public final class FollowerCore {
       return;
     }
     phase = Phase.FETCHING;
-    deadline = send(writer.log(), fetchesOffsetsOnly() ? 0 : waitMs, step);
+    deadline = send(id, writer.log(), fetchesOffsetsOnly() ? 0 : waitMs, step);
   }
 
   private long mayFetchAt(LogState withInFlight, long now) {
@@ -668,8 +675,8 @@ public final class FollowerCore {
   }
 
   /** Returns the time at which the request counts as lost. */
-  private long send(LogState withInFlight, int maxWaitMs, Step step) {
-    requestId++;
+  private long send(long id, LogState withInFlight, int maxWaitMs, Step step) {
+    requestId = id;
     retriesNext = true;
     parked = maxWaitMs == FetchRequest.PARKED_WAIT_MS;
     int minBytes = parked ? 1 : settings.fetchMinBytes();

@@ -140,6 +140,17 @@ class SnapshotTest {
   }
 
   @Test
+  void a_chunk_counts_although_it_arrives_after_its_request_was_repeated() {
+    LoneMember member = sentToTheSnapshot();
+    long first = member.sent(FetchSnapshotRequest.class).get(0).requestId();
+    member.pass(QuorumSettings.DEFAULT.requestTimeoutMs());
+
+    member.give(new QuorumInput.Answered(first, rest(90, 0)));
+
+    assertEquals(90, member.disk.state().endOffset());
+  }
+
+  @Test
   void a_snapshot_below_the_own_high_watermark_is_fatal() {
     LoneMember member = LoneMember.restartedWith(records(1, 0, 5, 5), knewLeader(4, 2));
     long id = member.sent(FetchRequest.class).get(0).requestId();

@@ -47,6 +47,29 @@ class VotingTest {
   }
 
   @Test
+  void the_election_timeout_of_a_voter_begins_when_its_vote_is_durable() {
+    LoneMember member = LoneMember.restartedWith();
+    member.flushesAtOnce = false;
+    member.give(new QuorumInput.VoteArrived(1, request(3, 2, -1, 0, false)));
+    member.pass(2_000).flush();
+
+    assertEquals(List.of(), member.pass(499).all(QuorumEffect.SendVote.class));
+    assertEquals(2, member.pass(501).all(QuorumEffect.SendVote.class).size());
+  }
+
+  @Test
+  void a_follower_keeps_a_leader_whose_answers_arrive_after_the_fetch_was_repeated() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    for (int round = 0; round < 5; round++) {
+      long id = member.sent(FetchRequest.class).get(0).requestId();
+      assertEquals(1, member.pass(800).sent(FetchRequest.class).size());
+      member.give(new QuorumInput.Answered(id, FetchResponse.of(0, 0, 3, 5)));
+    }
+
+    assertFalse(member.vote(request(5, 2, 9, 9, true)).granted());
+  }
+
+  @Test
   void the_same_candidate_is_granted_again_after_a_restart() {
     LoneMember member = LoneMember.restartedWith(votedFor(3, 2));
     assertTrue(member.vote(request(3, 2, -1, 0, false)).granted());
