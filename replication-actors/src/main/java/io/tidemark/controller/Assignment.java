@@ -26,7 +26,7 @@ record Assignment(
 
   /** The replicas after the reassignment is complete. */
   List<Integer> target() {
-    return without(replicas, removing);
+    return removing.isEmpty() ? replicas : without(replicas, removing);
   }
 
   /** The replicas before the reassignment. */

@@ -23,7 +23,9 @@ import java.util.function.Function;
 final class Healing {
   /**
    * A plan visits all partitions. So a large cluster pauses between two plans, for so long for each
-   * so many partitions. Otherwise each change of one ISR would cost as much as a plan.
+   * so many partitions. Otherwise each change of one ISR would cost as much as a plan. A new
+   * controller begins with such a pause: on a busy machine, each plan could cause the next
+   * election.
    */
   private static final long PLAN_PAUSE_NANOS = 250_000_000;
 
@@ -110,6 +112,9 @@ final class Healing {
   private void move(MetadataBatchBuilder changes, long now, List<ControllerEffect> effects) {
     MetadataImage image = changes.image();
     int pauses = image.partitions().size() / PLAN_PARTITIONS;
+    if (planAt == Long.MIN_VALUE) {
+      planAt = now + PLAN_PAUSE_NANOS * pauses;
+    }
     if (pauses > 0 && now < planAt || planned != null && Planner.hasSameInput(planned, image)) {
       return;
     }

@@ -45,13 +45,13 @@ final class Loads {
         .partitions()
         .forEach(
             (id, state) -> {
-              add(id, Assignment.of(state).target(), 1);
+              add(id, state, Assignment.of(state).target(), 1);
               sick.addAll(state.offline());
             });
   }
 
-  private void add(PartitionId id, List<Integer> target, int count) {
-    if (!image.partition(id).pinned()) {
+  private void add(PartitionId id, PartitionState state, List<Integer> target, int count) {
+    if (!state.pinned()) {
       for (int node : target) {
         replicas.merge(node, count, Integer::sum);
         byTopic.merge(new OfTopic(id.topicId(), node), count, Integer::sum);
@@ -60,8 +60,9 @@ final class Loads {
   }
 
   void moved(PartitionId id, List<Integer> target) {
-    add(id, Assignment.of(image.partition(id)).target(), -1);
-    add(id, target, 1);
+    PartitionState state = image.partition(id);
+    add(id, state, Assignment.of(state).target(), -1);
+    add(id, state, target, 1);
     moved.add(id);
   }
 

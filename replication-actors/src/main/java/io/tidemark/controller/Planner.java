@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,10 +60,15 @@ public final class Planner {
   private MovePlan plan() {
     List<PartitionId> lost = new ArrayList<>();
     List<PartitionId> others = new ArrayList<>();
+    Map<List<Integer>, Boolean> wellPlaced = new HashMap<>();
     image
         .partitions()
         .forEach(
             (id, state) -> {
+              if (!Assignment.of(state).isInProgress()
+                  && wellPlaced.computeIfAbsent(state.replicas(), this::isWellPlaced)) {
+                return;
+              }
               List<Integer> target = Assignment.of(state).target();
               count(state, target);
               (target.stream().anyMatch(it -> image.nodes().of(it).lost()) ? lost : others).add(id);
@@ -77,6 +83,18 @@ public final class Planner {
       moves.addAll(PreferredLeaders.balance(image, loads, MovePlan.MAX_MOVES));
     }
     return new MovePlan(List.copyOf(moves), running, Collections.unmodifiableMap(waiting));
+  }
+
+  /**
+   * Such a partition moves only for a full disk or the balance. Nearly all are such, and the
+   * controller answers no fetch while it plans.
+   */
+  private boolean isWellPlaced(List<Integer> replicas) {
+    return replicas.stream().allMatch(it -> image.nodes().of(it).stays()) && !sharesRack(replicas);
+  }
+
+  private boolean sharesRack(List<Integer> replicas) {
+    return loads.hasRacks() && loads.racksOf(replicas) < replicas.size();
   }
 
   private void count(PartitionState state, List<Integer> target) {
@@ -206,7 +224,7 @@ public final class Planner {
 
   private void spreadOverRacks(PartitionId id) {
     List<Integer> replicas = replicasOf(id);
-    if (loads.hasRacks() && loads.isMovable(id) && loads.racksOf(replicas) < replicas.size()) {
+    if (sharesRack(replicas) && loads.isMovable(id)) {
       replicas.stream()
           .sorted(Comparator.comparingInt(it -> -loads.of(it)))
           .flatMap(from -> loads.withSuccessor(replicas, from).stream())

@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MovePlan.Move;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
@@ -32,16 +33,16 @@ final class PreferredLeaders {
       counts.put(node, 0);
       movable.put(node, new ArrayList<>());
     }
-    image
-        .partitions()
-        .forEach(
-            (id, state) -> {
-              int first = state.replicas().get(0);
-              counts.computeIfPresent(first, (node, count) -> state.pinned() ? count : count + 1);
-              if (loads.isMovable(id)) {
-                movable.get(first).add(id);
-              }
-            });
+    for (PartitionState state : image.partitions().values()) {
+      int first = state.replicas().get(0);
+      counts.computeIfPresent(first, (node, count) -> state.pinned() ? count : count + 1);
+    }
+    if (!counts.isEmpty()
+        && Collections.max(counts.values()) - Collections.min(counts.values()) >= 2) {
+      image.partitions().keySet().stream()
+          .filter(loads::isMovable)
+          .forEach(id -> movable.get(image.partition(id).replicas().get(0)).add(id));
+    }
   }
 
   /** Stops after the chain that reaches the limit. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MovePlan.Obstacle;
@@ -18,7 +19,9 @@ import io.tidemark.protocol.ControllerRequest.DrainBroker;
 import io.tidemark.protocol.ControllerRequest.ReportDisk;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -140,6 +143,36 @@ class HealingTest {
             .summaryStatistics();
     assertTrue(replicas.getMax() - replicas.getMin() <= 1, replicas + ", seed " + seed);
     assertTrue(leaders.getMax() - leaders.getMin() <= 1, leaders + ", seed " + seed);
+  }
+
+  @Test
+  void a_new_controller_of_a_large_cluster_pauses_before_its_first_plan() {
+    create("orders", 1_000, 3);
+    List<MetadataImage> planned = new ArrayList<>();
+    cluster.planner =
+        image -> {
+          planned.add(image);
+          return Planner.plan(image);
+        };
+
+    cluster.heal();
+    assertEquals(0, planned.size());
+
+    healAfter(Duration.ofSeconds(1));
+    assertEquals(1, planned.size());
+  }
+
+  @Test
+  void a_plan_for_a_cluster_at_rest_allocates_little_for_each_partition() {
+    create("orders", 999, 3);
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    plan();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    plan();
+
+    long each = (threads.getCurrentThreadAllocatedBytes() - before) / 999;
+    assertTrue(each < 1_000, each + " bytes");
   }
 
   @Test
