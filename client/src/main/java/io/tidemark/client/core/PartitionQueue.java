@@ -368,7 +368,9 @@ final class PartitionQueue {
     while (!inFlight.isEmpty() && inFlight.peek().createdAt <= oldest) {
       fail(inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, timedOut(), out);
     }
-    failWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
+    if (!waiting.isEmpty() && waiting.peek().createdAt <= oldest) {
+      failWaiting(oldest, ErrorCode.REQUEST_TIMED_OUT, timedOut(), out);
+    }
     if (settings.acks() == Acks.NONE) {
       releaseUnanswered(now, out);
     } else {
