@@ -75,6 +75,7 @@ public class BrokerCore {
   private boolean leaves;
   private String lastRefusal = "";
 
+  @SuppressWarnings("this-escape") // The parts only keep the methods, and call them later.
   public BrokerCore(Setup setup) {
     int self = setup.registration().brokerId();
     this.voters = setup.voters();

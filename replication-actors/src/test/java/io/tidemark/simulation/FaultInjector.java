@@ -145,7 +145,6 @@ final class FaultInjector {
     return true;
   }
 
-  /** That is found by a reader, by a write that fails, or when the process starts. */
   /** Damages batches of most replicas at once, or one log beyond mending. */
   private void damageLog(Node node, PartitionId partition) {
     if (salt.happens(0.5)) {
