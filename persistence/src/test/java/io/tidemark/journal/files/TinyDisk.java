@@ -42,6 +42,7 @@ public final class TinyDisk implements AutoCloseable {
     return root.resolve("ballast");
   }
 
+  /** Takes only the space that is free now, and not a reserve that is released meanwhile. */
   public void fill() throws IOException {
     try (FileChannel channel =
         FileChannel.open(
@@ -50,7 +51,7 @@ public final class TinyDisk implements AutoCloseable {
             StandardOpenOption.WRITE,
             StandardOpenOption.APPEND)) {
       ByteBuffer block = ByteBuffer.allocate(4096);
-      while (true) {
+      for (long left = Files.getFileStore(root).getUsableSpace(); left > 0; left -= 4096) {
         channel.write(block.clear());
       }
     } catch (IOException full) {
