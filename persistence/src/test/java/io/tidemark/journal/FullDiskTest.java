@@ -1,6 +1,8 @@
 package io.tidemark.journal;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
@@ -56,7 +58,15 @@ class FullDiskTest {
       kit.createTestProbe().expectTerminated(counter, Duration.ofSeconds(10));
 
       if (disk.isMounted()) {
+        // The node looks at its disk only a few times a second, and rejects writes until then.
+        Storage storage = Storage.get(kit.system());
+        probe.awaitAssert(() -> requireNonNull(storage.diskFull()));
         disk.empty();
+        probe.awaitAssert(
+            () -> {
+              assertNull(storage.diskFull());
+              return null;
+            });
       } else {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
       }
