@@ -42,7 +42,9 @@ public final class GroupMember {
   private static final long LONGEST_ANSWER_NANOS = 2_000 * NANOS_PER_MS;
   private static final long BACK_OFF_NANOS = 100 * NANOS_PER_MS;
   private static final long LOOK_UP_NANOS = 200 * NANOS_PER_MS;
-  private static final long GOODBYE_NANOS = 3_000 * NANOS_PER_MS;
+
+  /** Outlasts the fail-over from a coordinator whose disk hangs, which takes up to 6 s. */
+  private static final long GOODBYE_NANOS = 8_000 * NANOS_PER_MS;
 
   private static final class Reading {
     private boolean revoked;
@@ -85,6 +87,7 @@ public final class GroupMember {
   private boolean transactional;
   private boolean leaving;
   private long goodbyeId;
+  private long goodbyeAt;
   private long leaveAt = Long.MAX_VALUE;
   private boolean left;
 
@@ -145,6 +148,7 @@ public final class GroupMember {
         takeBack(out);
       }
       commitAt = now;
+      goodbyeAt = now;
     }
     return step(now, out);
   }
@@ -221,6 +225,8 @@ public final class GroupMember {
     } else if (requestId == commitId) {
       commitId = 0;
       commitAnswered(response, now, out);
+    } else if (requestId == goodbyeId && response.error().isRetriable()) {
+      goodbyeAt = now + BACK_OFF_NANOS;
     } else if (requestId == goodbyeId) {
       left(out);
     }
@@ -477,17 +483,36 @@ public final class GroupMember {
     }
   }
 
+  /**
+   * Repeats the request until a coordinator has taken it. Otherwise nobody would read the member's
+   * partitions until its session has ended, and each new coordinator starts that session anew.
+   */
   private void sendLeave(long now, List<MemberEffect> out) {
-    boolean isDone = commits.isIdle() || now >= leaveAt;
-    if (!leaving || !held.isEmpty() || !isDone) {
-      return;
+    if (goodbyeId != 0) {
+      repeatLeave(now, out);
+    } else if (leaving && held.isEmpty() && (commits.isIdle() || now >= leaveAt)) {
+      if (settings.isAlone() || coordinatorEpoch < 0) {
+        left(out);
+      } else {
+        goodbyeId = nextRequest++;
+        leaveAt = now + GOODBYE_NANOS;
+        askToLeave(now, out);
+      }
     }
-    boolean isUnknown = settings.isAlone() || coordinator < 0;
-    if (isUnknown || (goodbyeId != 0 && now >= leaveAt)) {
+  }
+
+  private void repeatLeave(long now, List<MemberEffect> out) {
+    if (now >= leaveAt) {
       left(out);
-    } else if (goodbyeId == 0) {
-      goodbyeId = nextRequest++;
-      leaveAt = now + GOODBYE_NANOS;
+    } else if (now >= goodbyeAt) {
+      lookUp(now, out);
+      askToLeave(now, out);
+    }
+  }
+
+  private void askToLeave(long now, List<MemberEffect> out) {
+    goodbyeAt = now + answerNanos() / 2;
+    if (coordinator >= 0) {
       out.add(new Send(goodbyeId, coordinator, new Leave(settings.groupId(), settings.memberId())));
     }
   }

@@ -287,6 +287,45 @@ class GroupMemberTest {
   }
 
   @Test
+  void a_leave_that_a_hanging_coordinator_does_not_answer_goes_to_its_successor() {
+    joined();
+    did(member.leave(now));
+    effects.clear();
+
+    pass(6_000);
+    assertTrue(effects.contains(new MemberEffect.FindCoordinator()));
+    did(member.coordinatorFound(2, 4, now));
+
+    assertFalse(effects.contains(new Left()));
+    assertEquals(2, sent(Leave.class).broker());
+  }
+
+  @Test
+  void a_leave_is_repeated_until_the_coordinator_has_loaded_the_group() {
+    joined();
+    did(member.leave(now));
+    long id = sent(Leave.class).requestId();
+    effects.clear();
+
+    did(member.answered(id, new Failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "loads"), now));
+    pass(100);
+    assertFalse(effects.contains(new Left()));
+    did(member.answered(sent(Leave.class).requestId(), new Done(ErrorCode.NONE), now));
+
+    assertTrue(effects.contains(new Left()));
+  }
+
+  @Test
+  void a_member_ends_although_nobody_answers_its_leave() {
+    joined();
+    did(member.leave(now));
+
+    pass(8_000);
+
+    assertTrue(effects.contains(new Left()));
+  }
+
+  @Test
   void a_member_stops_when_the_group_rejects_it() {
     did(member.coordinatorFound(1, 3, now));
 
