@@ -88,6 +88,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("weekly")
   void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     CommandLineProcess bench =
