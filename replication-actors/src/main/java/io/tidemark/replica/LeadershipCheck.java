@@ -130,7 +130,10 @@ final class LeadershipCheck {
       takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
       next(step);
     } else if (covered > 0 && step.now() >= askAgainAt) {
-      if (step.now() - beganAt >= settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS) {
+      long limit = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+      // After a pause of this leader, the answers may still wait in its mailbox.
+      boolean wasPaused = step.now() - askAgainAt >= limit;
+      if (step.now() - beganAt >= limit && !wasPaused) {
         isr.maybeDropSilent(questions.values(), leader, step);
       }
       ask(step);

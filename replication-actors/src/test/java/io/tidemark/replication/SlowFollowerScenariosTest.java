@@ -118,6 +118,19 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
+  void a_pause_of_the_leader_during_a_read_does_not_count_against_a_follower() {
+    lead(2);
+    scenario.isolate(C);
+    scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
+    scenario.pump();
+
+    scenario.pass(1_000);
+    scenario.pump();
+
+    assertEquals(Set.of(A, B, C), isr());
+  }
+
+  @Test
   void a_follower_has_2_s_for_its_first_fetch_of_an_epoch() {
     lead(2);
     scenario.isolate(C);
