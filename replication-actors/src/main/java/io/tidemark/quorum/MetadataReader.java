@@ -32,6 +32,8 @@ final class MetadataReader {
   /** No voter has it, so these requests do not count as a voter's sign of life. */
   private static final UUID NO_DIRECTORY = new UUID(0, 0);
 
+  private static final int MAX_TIMEOUT_FACTOR = 16;
+
   private final int self;
   private final QuorumSettings settings;
   private final Roles roles;
@@ -48,7 +50,14 @@ final class MetadataReader {
   private int epoch;
   private long requestId = FIRST_REQUEST_ID;
   private boolean outstanding;
+  private long askedAt;
   private long deadline;
+
+  /**
+   * Doubles with each late answer, so that a slow leader is still read. A dead one sends none, and
+   * is given up after the shortest time-out.
+   */
+  private int timeoutFactor = 1;
 
   /** Null unless the leader has deleted the next records. */
   private SnapshotFetch snapshot;
@@ -91,6 +100,7 @@ final class MetadataReader {
       abandonRequest();
     } else if (!active) {
       active = true;
+      timeoutFactor = 1;
       leader = knownLeader == self ? Roles.NO_NODE : knownLeader;
       epoch = leader == Roles.NO_NODE ? 0 : knownEpoch;
       asked = leader == Roles.NO_NODE ? nextVoter() : leader;
@@ -142,7 +152,12 @@ final class MetadataReader {
 
   private void await(QuorumStep step) {
     outstanding = true;
-    deadline = step.now() + settings.fetchMaxWaitMs() * 1_000_000L + settings.requestTimeoutNanos();
+    askedAt = step.now();
+    deadline = askedAt + timeoutFactor * timeoutNanos();
+  }
+
+  private long timeoutNanos() {
+    return settings.fetchMaxWaitMs() * 1_000_000L + settings.requestTimeoutNanos();
   }
 
   void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
@@ -150,6 +165,8 @@ final class MetadataReader {
       snapshotAnswered((FetchSnapshotResponse) response, step);
     } else if (snapshot == null && outstanding && answeredId == requestId) {
       fetchAnswered((FetchResponse) response, step);
+    } else if (active) {
+      timeoutFactor = Math.min(2 * timeoutFactor, MAX_TIMEOUT_FACTOR);
     }
   }
 
@@ -161,6 +178,9 @@ final class MetadataReader {
       asked = named == Roles.NO_NODE || named == self || named == asked ? nextVoter() : named;
       backOff(step);
       return;
+    }
+    if (step.now() - askedAt < timeoutNanos()) {
+      timeoutFactor = 1;
     }
     leader = asked;
     epoch = response.currentLeader().leaderEpoch();

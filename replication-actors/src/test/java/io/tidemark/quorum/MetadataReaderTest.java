@@ -1,0 +1,75 @@
+package io.tidemark.quorum;
+
+import static io.tidemark.quorum.LoneMember.knewLeader;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.replication.ReplicaEffect.Send;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A member whose log has failed, with leader 3. Its first time-out is 650 ms. */
+class MetadataReaderTest {
+  private static final int LEADER = 3;
+  private static final int EPOCH = 5;
+
+  private record Asked(int at, Send send) {}
+
+  private final LoneMember member = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
+  private final Deque<Asked> unanswered = new ArrayDeque<>();
+  private int now;
+
+  @BeforeEach
+  void failTheLog() {
+    answer(member.sent(FetchRequest.class).get(0));
+    member.core.applied(1);
+    member.give(new QuorumInput.LogFailed());
+    collect();
+  }
+
+  private void answer(Send send) {
+    FetchResponse response =
+        send.to() == LEADER
+            ? FetchResponse.of(0, 0, LEADER, EPOCH)
+            : FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, LEADER, EPOCH);
+    member.give(new QuorumInput.Answered(send.requestId(), response));
+  }
+
+  private int collect() {
+    member.sent(FetchRequest.class).forEach(it -> unanswered.add(new Asked(now, it)));
+    return member.sent(FetchRequest.class).size();
+  }
+
+  /** Returns how many answers counted: only those are followed by a fetch at once. */
+  private int answerAfter(int delayMs, int forMs) {
+    int counted = 0;
+    for (int end = now + forMs; now < end; ) {
+      now += 10;
+      member.pass(10);
+      collect();
+      while (!unanswered.isEmpty() && unanswered.peek().at() + delayMs <= now) {
+        answer(unanswered.poll().send());
+        counted += collect();
+      }
+    }
+    return counted;
+  }
+
+  @Test
+  void a_leader_whose_answers_always_take_2_s_is_still_read() {
+    assertTrue(answerAfter(2_000, 30_000) >= 10);
+  }
+
+  @Test
+  void the_time_out_is_short_again_when_the_leader_has_become_fast() {
+    answerAfter(2_000, 30_000);
+    answerAfter(10, 1_000);
+
+    assertEquals(2, member.pass(650).sent(FetchRequest.class).get(0).to());
+  }
+}
