@@ -122,6 +122,10 @@ final class Elections {
         response.preVote()
             ? roles.state == PROSPECTIVE
             : roles.state == CANDIDATE && response.epoch() >= roles.epoch();
+    boolean stands = roles.state == PROSPECTIVE || roles.state == CANDIDATE;
+    if (!asked && stands && response.granted() && !response.preVote()) {
+      roles.voteWasLate();
+    }
     if (!asked
         || response.error() == ErrorCode.INCONSISTENT_VOTER_SET
         || !roles.ballot.answered(response.voter())

@@ -51,6 +51,7 @@ final class LeaderRole {
   private final Appends appends;
   private final CheckQuorum contact;
   private final HelloRequest hello;
+  private final long slowVotersNanos;
   private long beginAt = Long.MAX_VALUE;
 
   LeaderRole(int self, int epoch, Voters voters, QuorumSettings settings, Start from) {
@@ -70,19 +71,22 @@ final class LeaderRole {
     long votersAt = writer.log().quorum().voterSets().latestOffset();
     this.contact = from.contact();
     this.hello = from.hello();
+    this.slowVotersNanos = from.slowVotersNanos();
     this.changes = new VoterChanges(core, settings, contact, voters, votersAt);
     this.appends = new Appends(epoch, writer, end + 1);
   }
 
   /**
    * @param hello contains this leader's address
+   * @param slowVotersNanos how much longer the voters may be silent, because their votes were slow
    */
   record Start(
       VoteStore store,
       CommitRule rule,
       long highWatermark,
       CheckQuorum contact,
-      HelloRequest hello) {}
+      HelloRequest hello,
+      long slowVotersNanos) {}
 
   /**
    * Appends the first record of the epoch. When it is committed, all records of older epochs are
@@ -299,7 +303,7 @@ final class LeaderRole {
   /** A follower does not fetch while it writes. */
   private long majorityLapsesAt() {
     long at = contact.majorityLapsesAt(voters());
-    return at == Long.MAX_VALUE ? at : at + store.slowDiskNanos();
+    return at == Long.MAX_VALUE ? at : at + store.slowDiskNanos() + slowVotersNanos;
   }
 
   /** Returns whether a majority without this leader has long had what its disk still writes. */

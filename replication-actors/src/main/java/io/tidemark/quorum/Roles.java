@@ -28,6 +28,7 @@ import java.util.function.Consumer;
  */
 class Roles {
   static final int NO_NODE = -1;
+  private static final long MAX_SLOW_VOTERS_NANOS = 15_000_000_000L;
 
   private final QuorumMember me;
   private final QuorumSettings settings;
@@ -41,6 +42,12 @@ class Roles {
 
   /** When the current state must act. Leaders and followers have their own deadlines. */
   long deadline = Long.MAX_VALUE;
+
+  /**
+   * What this member waits longer as a candidate, and then as the leader, because votes came late.
+   * Its own disk does not tell how slow the other voters are.
+   */
+  private long slowVotersNanos;
 
   private long highWatermark;
   private long nextRequestId;
@@ -253,7 +260,13 @@ class Roles {
     if (isVoter()) {
       ballot.grant(me.self());
     }
-    deadline = electionDeadline(step);
+    deadline = electionDeadline(step) + (state == CANDIDATE ? slowVotersNanos : 0);
+  }
+
+  /** A vote was granted, but arrived after the election's time-out. */
+  void voteWasLate() {
+    long doubled = Math.max(2 * slowVotersNanos, 2 * settings.electionTimeoutNanos());
+    slowVotersNanos = Math.min(doubled, MAX_SLOW_VOTERS_NANOS);
   }
 
   private void requestVotes(boolean preVote, QuorumStep step) {
@@ -281,7 +294,12 @@ class Roles {
         then -> {
           LeaderRole.Start from =
               new LeaderRole.Start(
-                  voteStore, commitRule(), highWatermark, contact(then.now()), hello(false));
+                  voteStore,
+                  commitRule(),
+                  highWatermark,
+                  contact(then.now()),
+                  hello(false),
+                  slowVotersNanos);
           leading = new LeaderRole(me.self(), epoch(), voters, settings, from);
           leading.start(then);
         });
@@ -307,6 +325,7 @@ class Roles {
   /** Follows a leader. If the epoch is the same, this member keeps its vote. */
   void follow(int epoch, int leader, QuorumStep step) {
     become(FOLLOWER, step);
+    slowVotersNanos = 0;
     QuorumVote vote = epoch == epoch() ? voteStore.vote() : inEpoch(epoch);
     voteStore.keep(
         new QuorumVote(epoch, leader, vote.votedFor(), vote.votedDirectory()),

@@ -58,6 +58,18 @@ class VotingTest {
   }
 
   @Test
+  void a_fast_candidate_wins_with_a_voter_that_needs_3_s_for_each_vote_and_keeps_leading() {
+    LoneMember member = LoneMember.restartedWith().pass(1_000);
+    for (int epoch = 1; epoch <= 5 && member.core.leaderId() != 1; epoch++) {
+      member.give(new QuorumInput.VoteAnswered(answer(2, epoch - 1, true, true)));
+      member.pass(3_000).give(new QuorumInput.VoteAnswered(answer(2, epoch, true, false)));
+    }
+    assertEquals(1, member.core.leaderId());
+
+    assertEquals(1, member.pass(3_000).core.leaderId());
+  }
+
+  @Test
   void a_follower_keeps_a_leader_whose_answers_arrive_after_the_fetch_was_repeated() {
     LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
     for (int round = 0; round < 5; round++) {

@@ -332,7 +332,7 @@ class SimulationTest {
           Map.entry(Mutant.ABORTED_INDEX_NOT_RECOVERED, 12L),
           Map.entry(Mutant.RECOVERY_WITHOUT_LEAP, 3L),
           Map.entry(Mutant.RECOVERY_TRUSTS_ISR, 3L),
-          Map.entry(Mutant.SESSION_FORGOTTEN, 4L),
+          Map.entry(Mutant.SESSION_FORGOTTEN, 1L),
           Map.entry(Mutant.SNAPSHOT_EPOCH_FORGOTTEN, 5L),
           Map.entry(Mutant.FIRST_WRITE_UNVERIFIED, 4L),
           Map.entry(Mutant.LEASE_REPORT_ACCEPTED, 8L),
