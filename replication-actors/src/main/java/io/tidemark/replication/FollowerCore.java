@@ -92,6 +92,9 @@ public final class FollowerCore {
   /** Whether the deadline leads to a retry that has not reserved its time yet. */
   private boolean retriesNext;
 
+  /** The next fetch waits for the throttle or a turn. */
+  private boolean throttled;
+
   private long failingSince = Long.MAX_VALUE;
 
   /** Whether the outstanding request is for the records after the append in flight. */
@@ -615,7 +618,7 @@ public final class FollowerCore {
         return;
       }
     }
-    if (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS) {
+    if ((phase == Phase.FETCHING && !throttled) || phase == Phase.FETCHING_EPOCH_OFFSETS) {
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
@@ -651,8 +654,10 @@ public final class FollowerCore {
   private void fetch(long id, Step step) {
     fetchingAhead = false;
     long opensAt = mayFetchAt(writer.log(), step.now());
-    if (opensAt > step.now()) {
-      phase = Phase.BACKING_OFF;
+    throttled = opensAt > step.now();
+    if (throttled) {
+      // While a repetition waits, the late answer to its first attempt still counts.
+      phase = id == requestId ? Phase.FETCHING : Phase.BACKING_OFF;
       deadline = opensAt;
       retriesNext = false;
       return;
@@ -677,6 +682,7 @@ public final class FollowerCore {
   /** Returns the time at which the request counts as lost. */
   private long send(long id, LogState withInFlight, int maxWaitMs, Step step) {
     requestId = id;
+    throttled = false;
     retriesNext = true;
     parked = maxWaitMs == FetchRequest.PARKED_WAIT_MS;
     int minBytes = parked ? 1 : settings.fetchMinBytes();

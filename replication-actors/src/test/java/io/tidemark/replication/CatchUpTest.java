@@ -93,6 +93,23 @@ class CatchUpTest {
   }
 
   @Test
+  void a_late_answer_counts_although_another_replica_has_the_turn_by_then() {
+    lead();
+    fetchAndAnswer();
+    scenario.deliver(fetch());
+    Packet late = answer();
+    for (int passed = 0; passed < 4_000; passed += 50) {
+      otherGetsTurn();
+      scenario.pass(50);
+    }
+    assertTrue(otherGetsTurn());
+
+    scenario.deliver(late);
+
+    assertTrue(b.disk.isWriting());
+  }
+
+  @Test
   void a_follower_with_all_committed_records_joins_the_isr_without_a_turn() {
     otherGetsTurn();
     b.with(0, "1").with(0, "2").with(0, "3");
