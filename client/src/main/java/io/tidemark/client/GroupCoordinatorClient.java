@@ -1,6 +1,8 @@
 package io.tidemark.client;
 
 import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.Failures;
+import io.tidemark.client.internal.NoResponseException;
 import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the coordinator of a consumer group, and sends requests to it. */
 final class GroupCoordinatorClient {
@@ -50,9 +53,10 @@ final class GroupCoordinatorClient {
 
   /** Fails with {@link GroupException}. */
   <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
+    Patience patience = new Patience(retrier.limit());
     return RequestRetrier.orFail(
             retrier.retryUntilFinal(
-                timeout -> askCoordinator(request, timeout),
+                timeout -> askCoordinator(request, timeout, patience),
                 response -> !response.error().isRetriable()),
             silence -> new GroupException(silence.error(), request.groupId(), silence.getMessage()))
         .thenCompose(
@@ -70,9 +74,10 @@ final class GroupCoordinatorClient {
   }
 
   /**
-   * @param timeout time limit: half for finding the coordinator, half for its answer
+   * @param timeout time limit: half for finding the coordinator, half for its first answer
    */
-  private CompletionStage<GroupResponse> askCoordinator(GroupRequest request, Duration timeout) {
+  private CompletionStage<GroupResponse> askCoordinator(
+      GroupRequest request, Duration timeout, Patience patience) {
     Duration each = RequestRetrier.least(ANSWER, timeout.dividedBy(2));
     return nodes
         .askAny(TopicDescribed.class, replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo), each)
@@ -96,8 +101,36 @@ final class GroupCoordinatorClient {
                           address,
                           GroupAnswered.class,
                           replyTo -> new BrokerMessage.AskGroup(0, request, replyTo),
-                          each)
+                          patience.next(each))
+                      .whenComplete((answered, failure) -> patience.ended(failure))
                       .thenApply(GroupAnswered::response);
             });
+  }
+
+  /**
+   * How long the attempts of one call wait for the coordinator. Each attempt waits for a write of
+   * its own, so the time doubles after each timeout, up to the end of the call.
+   */
+  private static final class Patience {
+    private final long until;
+    private volatile Duration last = Duration.ZERO;
+    private volatile Duration needed = Duration.ZERO;
+
+    Patience(Duration limit) {
+      this.until = System.nanoTime() + limit.toNanos();
+    }
+
+    Duration next(Duration usual) {
+      Duration grown = RequestRetrier.least(needed, Duration.ofNanos(until - System.nanoTime()));
+      last = grown.compareTo(usual) > 0 ? grown : usual;
+      return last;
+    }
+
+    void ended(@Nullable Throwable failure) {
+      if (Failures.cause(failure) instanceof NoResponseException silence
+          && silence.error() == ErrorCode.REQUEST_TIMED_OUT) {
+        needed = last.multipliedBy(2);
+      }
+    }
   }
 }

@@ -307,8 +307,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (effect instanceof ProducerEffect.AskTopic) {
       nodes.describe(topic, descriptions);
     } else if (effect instanceof ProducerEffect.AskProducerId) {
+      idRequest++;
       askProducerId();
-
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
       requireNonNull(flushes.remove(flushed.token())).complete(null);
     } else {
@@ -316,9 +316,10 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     }
   }
 
+  /** A repeated request keeps its ID, so that a late answer counts (ADR 18). */
   private void askProducerId() {
     idAskedAt = now();
-    nodes.sendToAny(new AskController(++idRequest, new InitProducerId(), ids));
+    nodes.sendToAny(new AskController(idRequest, new InitProducerId(), ids));
   }
 
   /**

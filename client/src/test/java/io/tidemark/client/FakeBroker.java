@@ -48,6 +48,10 @@ final class FakeBroker {
   /** What it says that its topics take. */
   volatile int maxBatchBytes = MAX_BATCH_BYTES;
 
+  /** Whether it answers a request for a producer ID only when the next one arrives. */
+  volatile boolean givesIdsLate;
+
+  private final List<AskController> idRequests = new ArrayList<>();
   private boolean holds;
   private int unanswered;
   private int mostUnanswered;
@@ -101,8 +105,12 @@ final class FakeBroker {
         .onMessage(
             AskController.class,
             asked -> {
-              ProducerIdGiven given = new ProducerIdGiven(ErrorCode.NONE, nextProducerId++);
-              asked.replyTo().tell(new ControllerAnswered(asked.requestId(), given));
+              idRequests.add(asked);
+              while (idRequests.size() > (givesIdsLate ? 1 : 0)) {
+                AskController oldest = idRequests.remove(0);
+                ProducerIdGiven given = new ProducerIdGiven(ErrorCode.NONE, nextProducerId++);
+                oldest.replyTo().tell(new ControllerAnswered(oldest.requestId(), given));
+              }
               return Behaviors.same();
             })
         .build();

@@ -118,6 +118,13 @@ class ProducerTest {
   }
 
   @Test
+  void a_producer_id_that_arrives_after_the_request_was_repeated_counts() throws Exception {
+    broker.givesIdsLate = true;
+
+    assertEquals(0, get(Producer.create(settings).send(record("tea"))).offset());
+  }
+
+  @Test
   void a_single_record_is_sent_after_its_linger_time_regardless_of_scheduler_ticks()
       throws Exception {
     // Nothing else can send it, as the system's own timers come after the test's timeout.

@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 /**
  * A broker's state at the controller (KIP-631): registering → alive → leaving → gone. A pure core.
  *
- * <p>Invariant: at most one request is outstanding. A request without an answer is abandoned after
- * a timeout.
+ * <p>Invariant: at most one request is outstanding. After a timeout, a heartbeat is abandoned, and
+ * a registration is repeated with its ID, so that a late answer counts (ADR 18).
  */
 final class BrokerLifecycle {
   static final long HEARTBEAT_NANOS = 400_000_000;
@@ -62,7 +62,10 @@ final class BrokerLifecycle {
     if (phase == Phase.GONE || now < dueAt) {
       return Optional.empty();
     }
-    requestId = ids.getAsLong();
+    // The controller gives one incarnation one epoch, whichever attempt it answers.
+    if (!outstanding || phase != Phase.REGISTERING) {
+      requestId = ids.getAsLong();
+    }
     outstanding = true;
     dueAt = now + ANSWER_NANOS;
     return Optional.of(

@@ -29,9 +29,10 @@ public sealed interface ControllerEffect {
 
   /**
    * Asks this broker's replica for its log end. The answer is a {@code
-   * ControllerInput.LogEndReported} with the broker's epoch.
+   * ControllerInput.LogEndReported} with the broker's epoch and this leader epoch.
    */
-  record AskLogEnd(PartitionId partition, Broker broker) implements ControllerEffect {}
+  record AskLogEnd(PartitionId partition, int leaderEpoch, Broker broker)
+      implements ControllerEffect {}
 
   /** A message for the operator. */
   record Warn(String message) implements ControllerEffect {}

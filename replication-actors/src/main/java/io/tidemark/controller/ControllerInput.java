@@ -61,10 +61,16 @@ public sealed interface ControllerInput {
   /**
    * A replica's answer to {@link ControllerEffect.AskLogEnd}.
    *
+   * @param leaderEpoch that of the question
    * @param brokerEpoch the incarnation that was asked
    * @param lastEpoch leader epoch of its last record; −1 when it has none
    */
   record LogEndReported(
-      PartitionId partition, int brokerId, long brokerEpoch, int lastEpoch, long endOffset)
+      PartitionId partition,
+      int leaderEpoch,
+      int brokerId,
+      long brokerEpoch,
+      int lastEpoch,
+      long endOffset)
       implements ControllerInput {}
 }

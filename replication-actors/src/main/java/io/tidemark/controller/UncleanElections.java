@@ -54,10 +54,15 @@ final class UncleanElections {
 
   private static final class Poll {
     private final long decideAt;
+
+    /** The partition's at the start. Logs may have changed since a poll in an earlier epoch. */
+    private final int leaderEpoch;
+
     private long askAt;
     private final Map<Integer, LogEnd> ends = new TreeMap<>();
 
-    private Poll(long decideAt) {
+    private Poll(long decideAt, int leaderEpoch) {
+      this.leaderEpoch = leaderEpoch;
       this.decideAt = decideAt;
     }
   }
@@ -112,7 +117,7 @@ final class UncleanElections {
 
   void reported(LogEndReported report) {
     Poll poll = polls.get(report.partition());
-    if (poll != null) {
+    if (poll != null && poll.leaderEpoch == report.leaderEpoch()) {
       poll.ends.put(
           report.brokerId(),
           new LogEnd(report.brokerEpoch(), report.lastEpoch(), report.endOffset()));
@@ -142,7 +147,8 @@ final class UncleanElections {
       asked++;
       boolean isRecovery = LeaderElection.awaitsRecovery(state) && !requested.contains(partition);
       long patience = timeoutNanos * (isRecovery ? RECOVERY_TIMEOUTS : 1);
-      Poll poll = polls.computeIfAbsent(partition, id -> new Poll(now + patience));
+      Poll poll =
+          polls.computeIfAbsent(partition, id -> new Poll(now + patience, state.leaderEpoch()));
       poll.ends
           .entrySet()
           .removeIf(
@@ -163,7 +169,7 @@ final class UncleanElections {
         candidates.stream()
             .filter(id -> !poll.ends.containsKey(id))
             .map(id -> changes.image().brokers().get(id))
-            .forEach(to -> effects.add(new AskLogEnd(partition, to)));
+            .forEach(to -> effects.add(new AskLogEnd(partition, poll.leaderEpoch, to)));
       }
     }
   }

@@ -59,13 +59,37 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_response_to_an_abandoned_request_is_ignored() {
+  void a_late_response_to_a_repeated_registration_counts() {
+    Ask slow = ask(0);
+    broker.due(8, SECOND).orElseThrow();
+
+    answer(slow, new BrokerRegistered(ErrorCode.NONE, 5), SECOND);
+
+    assertEquals(Phase.ALIVE, broker.phase());
+    assertEquals(5, broker.brokerEpoch());
+  }
+
+  @Test
+  void a_response_to_the_registration_of_an_earlier_incarnation_is_ignored() {
+    Ask earlier = ask(0);
+    answer(ask(SECOND), new BrokerRegistered(ErrorCode.NONE, 5), SECOND);
+    answer(ask(SECOND), new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, ""), SECOND);
+    ask(SECOND);
+
+    answer(earlier, new BrokerRegistered(ErrorCode.NONE, 5), SECOND);
+
+    assertEquals(Phase.REGISTERING, broker.phase());
+  }
+
+  @Test
+  void a_response_to_an_abandoned_heartbeat_is_ignored() {
+    register();
     Ask lost = ask(0);
     ask(SECOND);
 
-    answer(lost, new BrokerRegistered(ErrorCode.NONE, 5), SECOND);
+    answer(lost, new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, ""), SECOND);
 
-    assertEquals(Phase.REGISTERING, broker.phase());
+    assertEquals(Phase.ALIVE, broker.phase());
   }
 
   @Test

@@ -162,6 +162,7 @@ public final class ControllerFixture {
       core.on(
           new LogEndReported(
               ask.partition(),
+              ask.leaderEpoch(),
               ask.broker().id(),
               ask.broker().epoch(),
               end.lastEpoch(),
@@ -172,7 +173,7 @@ public final class ControllerFixture {
 
   /** What that broker's replicas answer from now on; those of others are silent. */
   public void logEnds(int broker, int lastEpoch, long endOffset) {
-    logEnds.put(broker, new LogEndReported(null, broker, -1, lastEpoch, endOffset));
+    logEnds.put(broker, new LogEndReported(null, -1, broker, -1, lastEpoch, endOffset));
   }
 
   /** Two ticks: the answers to what the first one asks are there at the second. */

@@ -128,6 +128,31 @@ class LastReplicaScenariosTest {
   }
 
   @Test
+  void s31_a_late_answer_from_before_the_last_leader_does_not_count() {
+    PartitionId partition = lostByAll();
+    controller.tick();
+    var early = List.copyOf(controller.asked);
+    List.of(1, 2, 3).forEach(id -> controller.logEnds(id, 5, 70 + id));
+    controller.tickAt(controller.now + UncleanElections.ASK_AGAIN_NANOS);
+    controller.tick();
+    assertEquals(3, controller.state(partition).leader());
+    controller.die(3);
+    controller.tick();
+
+    var toFirst = early.stream().filter(ask -> ask.broker().id() == 1).findFirst().orElseThrow();
+    controller.core.on(
+        new ControllerInput.LogEndReported(
+            partition, toFirst.leaderEpoch(), 1, toFirst.broker().epoch(), 5, 90),
+        controller.now);
+    long asked = controller.now;
+    controller.tickAt(asked + TIMEOUT_NANOS / 2);
+    List.of(1, 2).forEach(controller::beat);
+    controller.tickAt(asked + TIMEOUT_NANOS);
+
+    assertEquals(2, controller.state(partition).leader());
+  }
+
+  @Test
   void s31_without_any_answer_the_partition_stays_offline_and_is_asked_about_again() {
     PartitionId partition = lostByAll();
     controller.tick();

@@ -188,6 +188,7 @@ final class ControllerShell {
           ControllerInput report =
               new ControllerInput.LogEndReported(
                   ask.partition(),
+                  ask.leaderEpoch(),
                   to,
                   ask.broker().epoch(),
                   replica.core().lastEpoch(),

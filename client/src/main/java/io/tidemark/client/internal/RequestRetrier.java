@@ -52,6 +52,11 @@ public final class RequestRetrier {
             failure -> CompletableFuture.failedFuture(withTimeoutDetails(Failures.cause(failure))));
   }
 
+  /** For one request with all its retries. */
+  public Duration limit() {
+    return limit;
+  }
+
   public static Duration least(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
   }

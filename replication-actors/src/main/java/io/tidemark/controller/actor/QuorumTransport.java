@@ -28,7 +28,8 @@ final class QuorumTransport {
   /** Path of a node's quorum member. */
   private static final String PATH = "/system/tidemark/controller";
 
-  private static final Duration LOG_END_ANSWER = Duration.ofSeconds(1);
+  /** Only frees an unanswered question. The controller repeats it sooner, and any answer counts. */
+  private static final Duration LOG_END_ANSWER = Duration.ofSeconds(10);
 
   private final ActorContext<ReplicaMessage> context;
   private final IntFunction<String> addresses;
@@ -105,7 +106,12 @@ final class QuorumTransport {
         .thenApply(
             end ->
                 new ControllerInput.LogEndReported(
-                    ask.partition(), broker.id(), broker.epoch(), end.lastEpoch(), end.endOffset()))
+                    ask.partition(),
+                    ask.leaderEpoch(),
+                    broker.id(),
+                    broker.epoch(),
+                    end.lastEpoch(),
+                    end.endOffset()))
         .thenApply(LogEnd::new)
         .thenAccept(context.getSelf()::tell);
   }

@@ -10,9 +10,15 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.Cluster;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.controller.ControllerEffect.AskLogEnd;
+import io.tidemark.controller.ControllerInput.LogEndReported;
+import io.tidemark.metadata.Broker;
+import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.QuorumMessage.BeginQuorumEpoch;
+import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.time.Duration;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -67,6 +73,50 @@ class QuorumTransportTest {
             epoch < first + MANY
                 ? FishingOutcomes.continueAndIgnore()
                 : FishingOutcomes.complete());
+  }
+
+  @Test
+  void the_log_end_of_a_slow_replica_is_reported() {
+    PartitionId partition = new PartitionId(new UUID(1, 1), 0);
+    var end = new ReplicaMessage.Described(partition, 2, false, 4, 3, 0, 70, 70, 0, 0, "", 0);
+    var slow =
+        early.spawn(
+            Behaviors.<BrokerMessage.DescribeReplica>receive(
+                (context, ask) -> {
+                  context.scheduleOnce(Duration.ofMillis(1_500), ask.replyTo(), end);
+                  return Behaviors.same();
+                }));
+    String address = addressOf(early.system());
+    Broker broker =
+        new Broker(
+            2,
+            9,
+            new UUID(2, 2),
+            new UUID(3, 3),
+            address,
+            0,
+            "",
+            1 << 20,
+            false,
+            false,
+            false,
+            false,
+            "",
+            0,
+            false);
+    TestProbe<ReplicaMessage> reports = early.createTestProbe();
+
+    early.spawn(
+        Behaviors.<ReplicaMessage>setup(
+            context -> {
+              new QuorumTransport(context, id -> address, null)
+                  .askLogEnd(
+                      new AskLogEnd(partition, 4, broker), slow.path().toStringWithoutAddress());
+              return Behaviors.monitor(ReplicaMessage.class, reports.getRef(), Behaviors.ignore());
+            }));
+
+    reports.expectMessage(
+        TIMEOUT, new QuorumTransport.LogEnd(new LogEndReported(partition, 4, 2, 9, 3, 70)));
   }
 
   /** Tells a new epoch, again and again. */
