@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -49,6 +50,19 @@ public final class StorageInspection {
   /** Returns whether the path is the storage directory of a node. */
   public static boolean isStorage(Path path) {
     return OfflineStorage.isOne(path);
+  }
+
+  /**
+   * Says why this build does not support the directory's feature level; empty if it does.
+   *
+   * @throws IOException when the directory's identity cannot be read
+   */
+  public static Optional<String> levelRefusal(Path path) throws IOException {
+    try {
+      return DirectoryIdentity.levelRefusal(path);
+    } catch (StorageException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   /**

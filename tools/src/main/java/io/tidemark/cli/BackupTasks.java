@@ -103,12 +103,7 @@ final class BackupTasks {
         failure = e;
       } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
         if (!hasAnswered) {
-          throw new IOException(
-              "no answer from %s: %s. Check that this is a node's management port (node --http)"
-                  .formatted(
-                      api.at(),
-                      e instanceof UnknownHostException ? "unknown host" : e.getMessage()),
-              e);
+          throw api.noAnswer(e);
         }
         failure = e;
       }

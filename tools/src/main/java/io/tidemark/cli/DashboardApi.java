@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.regex.Matcher;
@@ -39,6 +40,15 @@ final class DashboardApi {
 
   String at() {
     return at;
+  }
+
+  /** Adds the address, and what to check, to a failure of the connection. */
+  IOException noAnswer(IOException cause) {
+    String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
+    return new IOException(
+        "no answer from %s: %s. Check that this is a node's management port (node --http)"
+            .formatted(at, reason),
+        cause);
   }
 
   /**

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
     versionProvider = Version.class,
     description = {
       "Looks into storage directories, also copies and ones in use. It does not change them.",
-      "Exit code 1 when something is damaged, 2 when the command line is wrong."
+      "Exit code 1 when something is damaged or not supported, 2 when the command line is wrong."
     },
     subcommands = {
       LogCommand.ListLogs.class,

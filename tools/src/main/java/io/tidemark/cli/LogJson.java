@@ -191,6 +191,14 @@ final class LogJson implements LogOutput {
   }
 
   @Override
+  public void unsupported(String path, String why) {
+    Map<String, Object> fields = line("unsupported");
+    fields.put("path", path);
+    fields.put("why", why);
+    print(fields);
+  }
+
+  @Override
   public void total(LogOutput.Total total) {
     Map<String, Object> fields = line("total");
     fields.put("logs", total.logs());
@@ -199,6 +207,7 @@ final class LogJson implements LogOutput {
     fields.put("millis", total.nanos() / 1_000_000);
     fields.put("megabytesPerSecond", total.bytes() * 1_000 / Math.max(1, total.nanos()));
     fields.put("damages", total.damages());
+    fields.put("unsupported", total.unsupported());
     print(fields);
   }
 }

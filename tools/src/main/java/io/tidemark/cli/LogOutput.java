@@ -44,8 +44,10 @@ interface LogOutput {
   /**
    * The amount that was checked: persistence ids, entries, bytes of segments, in how many
    * nanoseconds.
+   *
+   * @param unsupported the number of directories that were not read because of their feature level
    */
-  record Total(int logs, long entries, long bytes, long nanos, int damages) {}
+  record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported) {}
 
   /** A directory and whose it is; {@code use} says whether it may change meanwhile. */
   void directory(String path, Map<String, Object> identity, String use, PartitionNames names);
@@ -66,6 +68,9 @@ interface LogOutput {
 
   /** A directory, or a folder of one, that cannot be read as a whole. */
   void unreadable(String path, String why);
+
+  /** A directory that was not read, because this build does not support its feature level. */
+  void unsupported(String path, String why);
 
   /** The sum of what was checked. */
   void total(Total total);

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** One run of a log tool over directories; what is damaged in one does not end it. */
@@ -33,6 +34,7 @@ final class LogRun {
   private long done;
   private long all;
   private int damages;
+  private int unsupported;
 
   /**
    * @param ids which persistence ids, empty for all
@@ -50,7 +52,7 @@ final class LogRun {
     return found.contains(id);
   }
 
-  /** Returns whether nothing is damaged. */
+  /** Returns whether all directories were read, and nothing is damaged. */
   boolean over(List<Path> directories) throws IOException {
     long start = System.nanoTime();
     for (Path directory : new LinkedHashSet<>(directories)) {
@@ -63,12 +65,18 @@ final class LogRun {
     }
     progress.end();
     if (task == Task.VERIFY) {
-      out.total(new Total(logs, entries, bytes, System.nanoTime() - start, damages));
+      out.total(new Total(logs, entries, bytes, System.nanoTime() - start, damages, unsupported));
     }
-    return damages == 0;
+    return damages == 0 && unsupported == 0;
   }
 
   private void over(Path directory) throws IOException {
+    Optional<String> refusal = StorageInspection.levelRefusal(directory);
+    if (refusal.isPresent()) {
+      unsupported++;
+      out.unsupported(directory.toString(), refusal.get());
+      return;
+    }
     StorageInspection storage = StorageInspection.open(directory);
     String use = storage.use();
     if (!use.equals("closed")) {

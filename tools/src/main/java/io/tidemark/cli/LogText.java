@@ -236,6 +236,11 @@ final class LogText implements LogOutput {
   }
 
   @Override
+  public void unsupported(String path, String why) {
+    out.println(path + ": not read: " + printable(why));
+  }
+
+  @Override
   public void total(LogOutput.Total total) {
     double seconds = total.nanos() / 1e9;
     out.printf(
@@ -246,7 +251,19 @@ final class LogText implements LogOutput {
         total.bytes() / 1e6,
         seconds,
         total.bytes() / 1e6 / seconds,
-        total.damages() == 0 ? "ok" : total.damages() + " DAMAGED");
+        verdict(total));
+  }
+
+  private static String verdict(LogOutput.Total total) {
+    String damaged = total.damages() + " DAMAGED";
+    if (total.unsupported() == 0) {
+      return total.damages() == 0 ? "ok" : damaged;
+    }
+    String skipped =
+        total.unsupported()
+            + (total.unsupported() == 1 ? " directory" : " directories")
+            + " not read";
+    return total.damages() == 0 ? skipped : damaged + ", " + skipped;
   }
 
   /** Text when the bytes are text, otherwise hexadecimal; never more than fits a screen. */

@@ -3,6 +3,9 @@ package io.tidemark.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -22,7 +25,12 @@ final class RaiseLevelCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    JsonNode answer = DashboardApi.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
+    JsonNode answer;
+    try {
+      answer = DashboardApi.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
+    } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
+      throw api.noAnswer(e);
+    }
     System.out.println(
         "The cluster is at feature level %d, the highest one that all nodes support"
             .formatted(answer.get("level").asInt()));

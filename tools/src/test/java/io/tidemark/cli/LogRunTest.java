@@ -254,6 +254,25 @@ snapshot 2 at TIME, 44 bytes, serializer 20 manifest ""
   }
 
   @Test
+  void an_unsupported_feature_level_fails_the_run_but_is_not_damage() throws IOException {
+    Path meta = directory.resolve("meta.properties");
+    // The checksum is optional, and would not match the new lines.
+    String lines = Files.readString(meta).replaceAll("(?m)^(checksum|feature).*\n", "");
+    Files.writeString(meta, lines + "feature.level=99\nfeature.level.since=9.0.0\n");
+
+    String printed = text(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
+
+    assertFalse(sound);
+    assertFalse(printed.contains("DAMAGED"), printed);
+    assertTrue(printed.contains("is at feature level 99. Run Tidemark 9.0.0"), printed);
+    assertTrue(printed.endsWith(": 1 directory not read\n"), printed);
+    List<JsonNode> json = json(LogOutput.Task.VERIFY, LogOutput.Range.ALL);
+    assertEquals("unsupported", json.get(0).get("type").asText());
+    assertEquals(0, json.get(1).get("damages").asInt());
+    assertEquals(1, json.get(1).get("unsupported").asInt());
+  }
+
+  @Test
   void a_directory_of_a_newer_version_is_not_sound_and_does_not_end_the_run() throws IOException {
     Path meta = directory.resolve("meta.properties");
     Files.writeString(meta, Files.readString(meta).replace("format.version=1", "format.version=2"));

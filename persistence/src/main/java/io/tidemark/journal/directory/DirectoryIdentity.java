@@ -131,6 +131,30 @@ public record DirectoryIdentity(
    *     it cannot be read
    */
   public static DirectoryIdentity read(Path directory) throws IOException {
+    DirectoryIdentity found = parse(directory);
+    Optional<String> refusal = found.refusal(directory);
+    if (refusal.isPresent()) {
+      throw new StorageException(refusal.get());
+    }
+    return found;
+  }
+
+  /**
+   * Says why this build does not support the directory's feature level; empty if it does.
+   *
+   * @throws StorageException when this build does not support its format, or it cannot be read
+   */
+  public static Optional<String> levelRefusal(Path directory) throws IOException {
+    return parse(directory).refusal(directory);
+  }
+
+  private Optional<String> refusal(Path directory) {
+    return Build.CURRENT
+        .misfit("the storage directory " + directory, level)
+        .map(misfit -> misfit + ". No file was changed.");
+  }
+
+  private static DirectoryIdentity parse(Path directory) throws IOException {
     Path file = directory.resolve(META);
     Properties meta = new Properties();
     String text;
@@ -169,20 +193,13 @@ public record DirectoryIdentity(
         broker,
         cluster,
         Long.parseLong(generation),
-        supportedLevel(file, meta));
+        level(file, meta));
   }
 
-  private static FeatureLevel supportedLevel(Path file, Properties meta) {
-    FeatureLevel level =
-        meta.getProperty(LEVEL) == null
-            ? FeatureLevel.NONE
-            : new FeatureLevel(number(file, meta, LEVEL), meta.getProperty(LEVEL_SINCE, ""));
-    Optional<String> misfit =
-        Build.CURRENT.misfit("the storage directory " + file.getParent(), level);
-    if (misfit.isPresent()) {
-      throw new StorageException(misfit.get() + ". No file was changed.");
-    }
-    return level;
+  private static FeatureLevel level(Path file, Properties meta) {
+    return meta.getProperty(LEVEL) == null
+        ? FeatureLevel.NONE
+        : new FeatureLevel(number(file, meta, LEVEL), meta.getProperty(LEVEL_SINCE, ""));
   }
 
   private void write(Path directory) throws IOException {
