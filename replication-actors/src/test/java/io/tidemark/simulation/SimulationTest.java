@@ -17,9 +17,11 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
+@Tag("long")
 class SimulationTest {
   private static final int HOSTILE_SEEDS = Integer.getInteger("simulation.seeds", 150);
   private static final int MUTANT_SEEDS = 500;
