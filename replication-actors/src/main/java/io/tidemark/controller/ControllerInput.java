@@ -61,7 +61,7 @@ public sealed interface ControllerInput {
   /**
    * A replica's answer to {@link ControllerEffect.AskLogEnd}.
    *
-   * @param leaderEpoch that of the question
+   * @param leaderEpoch the partition's leader epoch when the controller asked
    * @param brokerEpoch the incarnation that was asked
    * @param lastEpoch leader epoch of its last record; −1 when it has none
    */

@@ -54,8 +54,8 @@ final class MetadataReader {
   private long deadline;
 
   /**
-   * Doubles with each late answer, so that a slow leader is still read. A dead one sends none, and
-   * is given up after the shortest time-out.
+   * Doubles with each late answer, so that a slow leader is still read. A timely answer resets it.
+   * If a slow leader dies, this reader waits for the longer time-out before it asks another voter.
    */
   private int timeoutFactor = 1;
 

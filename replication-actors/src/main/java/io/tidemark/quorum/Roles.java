@@ -44,8 +44,8 @@ class Roles {
   long deadline = Long.MAX_VALUE;
 
   /**
-   * What this member waits longer as a candidate, and then as the leader, because votes came late.
-   * Its own disk does not tell how slow the other voters are.
+   * Extra time that a candidate waits for votes, and a leader for fetches. It grows with each late
+   * vote, because other voters may be slower than this member.
    */
   private long slowVotersNanos;
 
