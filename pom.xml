@@ -24,13 +24,14 @@
     <module>client</module>
     <module>replication-actors</module>
     <module>cluster-config</module>
+    <module>machines</module>
     <module>kafka-protocol</module>
     <module>s3</module>
     <module>tools</module>
     <module>testkit</module>
     <module>projection</module>
     <module>entities</module>
-    <module>recipes</module>
+    <module>simulator</module>
     <module>scaladsl</module>
     <module>management</module>
     <module>benchmarks</module>
@@ -148,7 +149,7 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-recipes</artifactId>
+        <artifactId>tidemark-machines</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -708,7 +709,7 @@
             <configuration>
               <subpackages>${api.packages}</subpackages>
               <excludePackageNames>io.tidemark.*.*</excludePackageNames>
-              <skippedModules>tidemark-benchmarks,tidemark-system-tests</skippedModules>
+              <skippedModules>tidemark-benchmarks,tidemark-simulator,tidemark-system-tests</skippedModules>
               <legacyMode>true</legacyMode>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>

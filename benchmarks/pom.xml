@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-recipes</artifactId>
+      <artifactId>tidemark-machines</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

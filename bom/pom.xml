@@ -66,7 +66,7 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-recipes</artifactId>
+        <artifactId>tidemark-machines</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-cluster-config</artifactId>
+      <artifactId>tidemark-machines</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>

@@ -25,7 +25,7 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-protocol</artifactId>
     </dependency>
-    <!-- The simulator runs the clients' cores, too. The server itself never uses them. -->
+    <!-- The simulator of groups runs the clients' cores, too. The server itself never uses them. -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-client</artifactId>
@@ -77,8 +77,8 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The simulator of bin/tidemark; no product's jar depends on it. -->
-            <id>simulator</id>
+            <!-- For the simulator, and for the tests of the fail-over. -->
+            <id>fixtures</id>
             <goals>
               <goal>test-jar</goal>
             </goals>

@@ -25,6 +25,10 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-machines</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>
     </dependency>
     <dependency>

@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-recipes</artifactId>
+      <artifactId>tidemark-machines</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>
     <dependency>

@@ -27,14 +27,14 @@ class ArchitectureTest {
       List.of(
           "replication",
           "metadata",
-          "cut",
+          "catalog",
           "replica",
           "quorum",
           "controller",
           "coordinator",
+          "standby",
           "backup",
-          "broker",
-          "lease");
+          "broker");
 
   /** The packages of cores in the other modules. */
   private static final Set<String> OTHER_CORES =
@@ -45,6 +45,9 @@ class ArchitectureTest {
           "common",
           "protocol",
           "client.core",
+          "cluster.journal",
+          "machine.core",
+          "entities.lease",
           "management.status");
 
   /** The classes through which records and logs meet the disk; each with its reason. */
@@ -126,6 +129,15 @@ class ArchitectureTest {
             .collect(toCollection(TreeSet::new));
 
     assertEquals(new TreeSet<>(DISK_ACCESS.keySet()), impure);
+  }
+
+  @Test
+  void recipes_use_only_the_public_api_of_machines() {
+    assertEquals(
+        Set.of(),
+        uses(
+            classes.stream().filter(it -> packageOf(it).equals("recipes")),
+            (from, to) -> packageOf(to).startsWith("machine.")));
   }
 
   @Test

@@ -26,7 +26,7 @@ class BomTest {
   @Test
   void the_bom_has_each_module_for_applications() throws IOException {
     Set<String> modules = find("pom.xml", "<module>([\\w-]+)<");
-    modules.removeAll(Set.of("tools", "benchmarks", "system-tests"));
+    modules.removeAll(Set.of("tools", "benchmarks", "simulator", "system-tests"));
 
     assertEquals(modules, find("bom/pom.xml", "<artifactId>tidemark-([\\w-]+)<"));
   }

@@ -31,7 +31,7 @@ class ConfigurationDocTest {
           "client/src/main/resources/reference.conf",
           "cluster-config/src/main/resources/reference.conf",
           "entities/src/main/resources/reference.conf",
-          "recipes/src/main/resources/reference.conf",
+          "machines/src/main/resources/reference.conf",
           "kafka-protocol/src/main/resources/reference.conf",
           "management/src/main/resources/reference.conf");
 

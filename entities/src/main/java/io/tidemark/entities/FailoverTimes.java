@@ -1,6 +1,6 @@
 package io.tidemark.entities;
 
-import io.tidemark.lease.FailoverCore;
+import io.tidemark.entities.lease.FailoverCore;
 import io.tidemark.metadata.Broker;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -20,7 +20,7 @@ import akka.persistence.query.typed.javadsl.EventsBySliceQuery;
 import akka.persistence.query.typed.javadsl.LoadEventQuery;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.journal.StreamId;
+import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.entities.journal.Envelopes;
 import io.tidemark.entities.journal.JournalSources;
 import java.time.Instant;

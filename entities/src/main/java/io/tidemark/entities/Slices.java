@@ -5,7 +5,7 @@ import akka.persistence.query.Offset;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.journal.StreamId;
+import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.entities.journal.JournalSources;
 import io.tidemark.entities.journal.LogEntry;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
-import io.tidemark.client.journal.StreamId;
+import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
 import java.util.ArrayList;

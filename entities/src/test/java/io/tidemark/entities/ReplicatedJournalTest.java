@@ -19,7 +19,7 @@ import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
-import io.tidemark.client.journal.StreamId;
+import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.entities.journal.JournalSources;
 import java.io.NotSerializableException;
 import java.nio.file.Path;

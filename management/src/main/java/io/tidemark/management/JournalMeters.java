@@ -3,7 +3,7 @@ package io.tidemark.management;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tidemark.cluster.internal.Node;
-import io.tidemark.coordinator.journal.JournalStatus;
+import io.tidemark.cluster.journal.JournalStatus;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.management.watch.ClusterWatch;
 import io.tidemark.protocol.PartitionId;

@@ -3,7 +3,7 @@ package io.tidemark.management;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tidemark.coordinator.machine.MachinesStatus;
+import io.tidemark.machine.core.MachinesStatus;
 import io.tidemark.management.status.MachineReplica;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.management.watch.ClusterWatch;

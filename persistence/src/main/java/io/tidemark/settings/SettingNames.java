@@ -50,7 +50,7 @@ public final class SettingNames {
           "tidemark.kafka", "tidemark-kafka-protocol",
           "tidemark.management", "tidemark-management",
           "tidemark.entities", "tidemark-entities",
-          "tidemark.lease", "tidemark-recipes",
+          "tidemark.lease", "tidemark-machines",
           "tidemark.controller", "tidemark-cluster-config",
           "tidemark.replication", "tidemark-cluster-config",
           "tidemark.security", "tidemark-protocol",

@@ -1,11 +1,11 @@
 package io.tidemark.backup;
 
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Catalogs;
+import io.tidemark.catalog.Cut;
+import io.tidemark.catalog.RestoredLog;
 import io.tidemark.common.Backup;
 import io.tidemark.coordinator.transaction.TransactionRecord;
-import io.tidemark.cut.Catalog;
-import io.tidemark.cut.Catalogs;
-import io.tidemark.cut.Cut;
-import io.tidemark.cut.RestoredLog;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.BackupTask;

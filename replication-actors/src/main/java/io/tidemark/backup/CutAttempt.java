@@ -1,10 +1,10 @@
 package io.tidemark.backup;
 
 import io.tidemark.archive.LogRange;
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.controller.BackupChanges;
-import io.tidemark.cut.Cut;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.BackupRequest.Kind;
 import io.tidemark.protocol.BackupResponse;

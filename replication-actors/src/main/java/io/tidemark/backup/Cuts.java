@@ -1,13 +1,13 @@
 package io.tidemark.backup;
 
 import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.BackupChanges;
-import io.tidemark.cut.Catalog;
-import io.tidemark.cut.Cut;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.BackupResponse;

@@ -1,6 +1,5 @@
 package io.tidemark.backup;
 
-import io.tidemark.coordinator.RuntimeRecords;
 import io.tidemark.coordinator.group.GroupRecord;
 import io.tidemark.coordinator.group.GroupRecordCodec;
 import io.tidemark.metadata.MetadataImage;
@@ -12,6 +11,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
+import io.tidemark.standby.RuntimeRecords;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

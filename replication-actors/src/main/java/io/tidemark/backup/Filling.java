@@ -1,11 +1,11 @@
 package io.tidemark.backup;
 
 import io.tidemark.archive.LogRange;
+import io.tidemark.catalog.Cut;
+import io.tidemark.catalog.RestoredLog;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.BackupChanges;
-import io.tidemark.cut.Cut;
-import io.tidemark.cut.RestoredLog;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.BackupRequest;

@@ -1,11 +1,11 @@
 package io.tidemark.backup;
 
 import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.BackupChanges;
 import io.tidemark.controller.Decision;
-import io.tidemark.cut.Cut;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.ControllerResponse;

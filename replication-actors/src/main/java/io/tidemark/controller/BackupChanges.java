@@ -2,10 +2,10 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.cut.Cut;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.ControllerResponse;

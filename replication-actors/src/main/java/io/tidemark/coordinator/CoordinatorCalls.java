@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * <p>A request without an answer is repeated with the same ID, so the answer to any attempt counts.
  * Each attempt may wait for a write of its own: with a slow disk, the latest is always unanswered.
  */
-final class CoordinatorCalls {
+public final class CoordinatorCalls {
   private static final long REPEAT_NANOS = 1_000_000_000;
   private static final long TIMEOUT_NANOS = 25_000_000_000L;
   private static final long NEVER = Long.MAX_VALUE;
@@ -42,24 +42,24 @@ final class CoordinatorCalls {
       long repeatAt,
       long deadline) {}
 
-  final int self;
-  MetadataImage image = MetadataImage.EMPTY;
-  long now;
-  long wallClockMs;
+  public final int self;
+  public MetadataImage image = MetadataImage.EMPTY;
+  public long now;
+  public long wallClockMs;
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final Map<Long, Call> calls = new LinkedHashMap<>();
   private List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
   private long nextRequestId;
 
-  CoordinatorCalls(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
+  public CoordinatorCalls(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
     this.self = self;
     this.kinds = List.copyOf(kinds);
     this.nextRequestId = firstRequestId;
   }
 
   /** Asks the replica that stores a coordinator's log. No message to it is lost. */
-  <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
+  public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
     long id = nextRequestId++;
     calls.put(id, new Call(request, ofAny(answer), null, NEVER, NEVER));
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
@@ -68,7 +68,7 @@ final class CoordinatorCalls {
   /**
    * Asks the controller, a partition's leader or another coordinator. It must be safe to repeat.
    */
-  <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
+  public <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
     long id = nextRequestId++;
     if (request instanceof ControllerRequest) {
       send(id, new Call(request, ofAny(answer), null, now + REPEAT_NANOS, now + TIMEOUT_NANOS));
@@ -110,7 +110,7 @@ final class CoordinatorCalls {
     return (Consumer<Response>) answer;
   }
 
-  void answered(long requestId, Response response) {
+  public void answered(long requestId, Response response) {
     Call call = calls.remove(requestId);
     if (call != null) {
       call.answer().accept(response);
@@ -118,7 +118,7 @@ final class CoordinatorCalls {
   }
 
   /** Ends the calls whose time is up or whose receiver no longer leads, and repeats late ones. */
-  void failLostCalls() {
+  public void failLostCalls() {
     for (long id : List.copyOf(calls.keySet())) {
       Call call = calls.get(id);
       if (now >= call.deadline() || hasMoved(call)) {
@@ -159,7 +159,7 @@ final class CoordinatorCalls {
 
   /** Runs work on another thread. Its result comes back like an answer. */
   @SuppressWarnings("unchecked")
-  <T> void offload(Supplier<T> work, Consumer<T> then) {
+  public <T> void offload(Supplier<T> work, Consumer<T> then) {
     long id = nextRequestId++;
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
     calls.put(id, new Call(null, answer, null, NEVER, NEVER));
@@ -173,17 +173,17 @@ final class CoordinatorCalls {
     }
   }
 
-  void limitCompaction(PartitionId log, long offset) {
+  public void limitCompaction(PartitionId log, long offset) {
     effects.add(new CoordinatorRuntimeEffect.LimitCompaction(log, offset));
   }
 
   /** The largest batch that a coordinator's log takes. */
-  int maxBatchBytes(PartitionId log) {
+  public int maxBatchBytes(PartitionId log) {
     return Math.min(
         image.topicsById().get(log.topicId()).config().maxMessageBytes(), image.maxBatchBytes());
   }
 
-  void report(boolean warning, String format, Object... values) {
+  public void report(boolean warning, String format, Object... values) {
     effects.add(new CoordinatorRuntimeEffect.Report(warning, format.formatted(values)));
   }
 
@@ -191,7 +191,7 @@ final class CoordinatorCalls {
     return calls.isEmpty();
   }
 
-  List<CoordinatorRuntimeEffect> takeEffects() {
+  public List<CoordinatorRuntimeEffect> takeEffects() {
     List<CoordinatorRuntimeEffect> taken = effects;
     effects = new ArrayList<>();
     return taken;

@@ -1,8 +1,8 @@
 package io.tidemark.replica;
 
 import io.tidemark.archive.LogRange;
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.cut.Cut;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.BackupResponse;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.archive.MemoryStore;
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Catalogs;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.cut.Catalog;
-import io.tidemark.cut.Catalogs;
 import io.tidemark.protocol.BackupTask;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse.BackupTaskState;

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.archive.LogRange;
 import io.tidemark.archive.MemoryStore;
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
-import io.tidemark.cut.Catalog;
-import io.tidemark.cut.Cut;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.protocol.BackupRequest;
 import io.tidemark.protocol.BackupRequest.Kind;

@@ -3,9 +3,9 @@ package io.tidemark.backup;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.archive.MemoryStore;
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Cut;
 import io.tidemark.common.Backup;
-import io.tidemark.cut.Catalog;
-import io.tidemark.cut.Cut;
 import io.tidemark.metadata.MetadataImage;
 import java.util.List;
 import java.util.Map;

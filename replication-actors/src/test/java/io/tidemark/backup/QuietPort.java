@@ -1,8 +1,8 @@
 package io.tidemark.backup;
 
+import io.tidemark.catalog.Catalogs;
 import io.tidemark.controller.Decision;
 import io.tidemark.controller.MetadataBatchBuilder;
-import io.tidemark.cut.Catalogs;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ReplicaRequest;

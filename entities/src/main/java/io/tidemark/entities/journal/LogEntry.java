@@ -1,9 +1,9 @@
 package io.tidemark.entities.journal;
 
 import io.tidemark.client.ConsumerRecord;
-import io.tidemark.client.journal.JournalRecord;
-import io.tidemark.client.journal.StoredEvent;
-import io.tidemark.client.journal.StreamId;
+import io.tidemark.cluster.journal.JournalRecord;
+import io.tidemark.cluster.journal.StoredEvent;
+import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
 import java.util.List;

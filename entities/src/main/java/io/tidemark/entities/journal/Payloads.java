@@ -5,7 +5,7 @@ import akka.serialization.Serialization;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
-import io.tidemark.client.journal.Payload;
+import io.tidemark.cluster.journal.Payload;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import java.io.NotSerializableException;

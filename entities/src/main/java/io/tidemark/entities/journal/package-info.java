@@ -1,5 +1,5 @@
 /**
  * Akka's plugins for events and snapshots on the replicated journal. They only serialize; the
- * package {@code client.journal} has the rules.
+ * package {@code cluster.journal} has the rules.
  */
 package io.tidemark.entities.journal;

@@ -1,12 +1,12 @@
 package io.tidemark.management.http;
 
 import akka.http.javadsl.model.StatusCodes;
-import io.tidemark.client.journal.EventStore;
-import io.tidemark.client.journal.JournalRecord;
-import io.tidemark.client.journal.Payload;
-import io.tidemark.client.journal.Replay;
-import io.tidemark.client.journal.StateStore;
-import io.tidemark.client.journal.Streams;
+import io.tidemark.cluster.journal.EventStore;
+import io.tidemark.cluster.journal.JournalRecord;
+import io.tidemark.cluster.journal.Payload;
+import io.tidemark.cluster.journal.Replay;
+import io.tidemark.cluster.journal.StateStore;
+import io.tidemark.cluster.journal.Streams;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.protocol.Access;
 import io.tidemark.protocol.TopicName;

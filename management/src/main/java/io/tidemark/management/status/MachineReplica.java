@@ -1,6 +1,6 @@
 package io.tidemark.management.status;
 
-import io.tidemark.coordinator.machine.MachinesStatus;
+import io.tidemark.machine.core.MachinesStatus;
 import io.tidemark.protocol.PartitionId;
 
 /**

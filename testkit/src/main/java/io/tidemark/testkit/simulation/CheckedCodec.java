@@ -2,7 +2,7 @@ package io.tidemark.testkit.simulation;
 
 import akka.actor.typed.ActorSystem;
 import com.fasterxml.jackson.databind.JavaType;
-import io.tidemark.coordinator.machine.Payload;
+import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.internal.PayloadCodec;
 import java.util.HashMap;
 import java.util.Map;

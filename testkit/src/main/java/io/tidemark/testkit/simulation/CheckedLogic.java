@@ -1,8 +1,8 @@
 package io.tidemark.testkit.simulation;
 
-import io.tidemark.coordinator.machine.MachineLogic;
-import io.tidemark.coordinator.machine.MachineSettings;
-import io.tidemark.coordinator.machine.Payload;
+import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.machine.core.Payload;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
 

@@ -1,9 +1,9 @@
 package io.tidemark.testkit.simulation;
 
-import io.tidemark.coordinator.machine.MachineLogic;
-import io.tidemark.coordinator.machine.MachineLogic.Context;
-import io.tidemark.coordinator.machine.MachineLogic.Decision;
-import io.tidemark.coordinator.machine.Payload;
+import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.MachineLogic.Context;
+import io.tidemark.machine.core.MachineLogic.Decision;
+import io.tidemark.machine.core.Payload;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;

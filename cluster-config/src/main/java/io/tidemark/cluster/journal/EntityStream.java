@@ -1,0 +1,202 @@
+package io.tidemark.cluster.journal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.internal.Failures;
+import io.tidemark.cluster.journal.JournalCommand.Append;
+import io.tidemark.cluster.journal.JournalCommand.Entry;
+import io.tidemark.cluster.journal.JournalCommand.Result;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.common.TidemarkException;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.record.Record;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.StreamPage;
+import io.tidemark.stream.StreamWalk;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** The operations on one stream, with errors that name its entity. */
+record EntityStream(Streams streams, StreamId id) {
+  /** It fits into the smallest frames of Akka's transport. */
+  static final int PAGE_BYTES = 128 << 10;
+
+  private static final int MAX_ID_CHARS = 1_000;
+
+  /** How often a read starts again when the cleaner or another writer has overtaken it. */
+  private static final int ATTEMPTS = 5;
+
+  EntityStream {
+    String text = id.persistenceId();
+    // Half of a surrogate pair would become '?', and so the key of another entity.
+    if (text.length() > MAX_ID_CHARS
+        || text.codePoints().anyMatch(it -> Character.getType(it) == Character.SURROGATE)) {
+      throw new JournalException(
+          ErrorCode.INVALID_REQUEST,
+          "Entity %.100s: allowed are IDs of up to %d whole characters"
+              .formatted(text, MAX_ID_CHARS));
+    }
+  }
+
+  CompletionStage<Head> head() {
+    return named(streams.head(id.partition(), id.key()));
+  }
+
+  CompletionStage<Result> append(long number, long offset, List<Entry> entries) {
+    return named(streams.run(id.partition(), new Append(id.key(), number, offset, entries)));
+  }
+
+  /** Appends if the highest number is this one, and otherwise fails with the other writer. */
+  CompletionStage<Void> appendAfter(long number, List<Entry> entries) {
+    return append(number, JournalCommand.ANY, entries)
+        .thenCompose(
+            result ->
+                result.accepted()
+                    ? CompletableFuture.completedFuture(null)
+                    : writerOf(result.head())
+                        .thenApply(
+                            writer -> {
+                              throw refusal(number + 1, result.head(), writer);
+                            }));
+  }
+
+  CompletionStage<Void> purge() {
+    return named(streams.run(id.partition(), new JournalCommand.Purge(id.key())))
+        .thenApply(result -> null);
+  }
+
+  CompletionStage<StreamPage> page(StreamWalk walk) {
+    if (walk.hasEnded()) {
+      return CompletableFuture.completedFuture(StreamPage.EMPTY);
+    }
+    return named(streams.read(id.partition(), walk))
+        .thenApply(
+            response -> {
+              if (response.error() != ErrorCode.NONE) {
+                throw failure(
+                    response.error(),
+                    "its records from offset %d back cannot be read (%s). Check the replicas of %s-%d"
+                        .formatted(
+                            walk.offset(), response.error(), TopicName.JOURNAL, id.partition()));
+              }
+              return response.page();
+            });
+  }
+
+  /** Passes the records to the visitor, the newest first, until it returns false. */
+  CompletionStage<Void> walk(StreamWalk walk, Predicate<Record> visitor) {
+    return page(walk)
+        .thenCompose(
+            page -> {
+              for (Record record : recordsOf(page)) {
+                if (!visitor.test(record)) {
+                  return CompletableFuture.completedFuture(null);
+                }
+              }
+              return page.next() < 0
+                  ? CompletableFuture.completedFuture(null)
+                  : walk(walk.after(page), visitor);
+            });
+  }
+
+  /** The index has only hashes, so this is the check that the records are the entity's own. */
+  List<Record> recordsOf(StreamPage page) {
+    List<Record> records = page.records();
+    if (!records.isEmpty() && !UTF_8.encode(id.key()).equals(records.get(0).key())) {
+      throw failure(
+          ErrorCode.CORRUPT_MESSAGE,
+          "its link leads to another stream at offset %d of %s-%d"
+              .formatted(page.offset(), TopicName.JOURNAL, id.partition()));
+    }
+    return records;
+  }
+
+  /** Runs an operation from the current head, and again from a newer one if it was overtaken. */
+  <T> CompletionStage<T> fromHead(Function<Head, CompletionStage<T>> operation) {
+    return fromHead(head(), operation);
+  }
+
+  <T> CompletionStage<T> fromHead(
+      CompletionStage<Head> head, Function<Head, CompletionStage<T>> operation) {
+    CompletionStage<T> result = head.thenCompose(operation);
+    for (int i = 1; i < ATTEMPTS; i++) {
+      result =
+          result.exceptionallyCompose(
+              it ->
+                  isOvertaken(it)
+                      ? head().thenCompose(operation)
+                      : CompletableFuture.failedFuture(it));
+    }
+    return result;
+  }
+
+  static boolean isOvertaken(Throwable failure) {
+    return Failures.cause(failure) instanceof JournalException it
+        && (it.error() == ErrorCode.OFFSET_OUT_OF_RANGE
+            || it.error() == ErrorCode.INVALID_UPDATE_VERSION);
+  }
+
+  /** The most bytes that the values of one append can have. */
+  int room() {
+    return streams.maxBytes() - 2 * JournalCommand.RECORD_BYTES - id.key().getBytes(UTF_8).length;
+  }
+
+  JournalException tooLarge(String what, int bytes) {
+    return failure(
+        ErrorCode.MESSAGE_TOO_LARGE,
+        ("%s has %d bytes, but the limit is %d. Make it smaller, or keep the large part elsewhere."
+                + " Snapshots have no limit")
+            .formatted(what, bytes, room()));
+  }
+
+  JournalException failure(ErrorCode error, String reason) {
+    return new JournalException(error, "Entity %s: %s".formatted(id.persistenceId(), reason));
+  }
+
+  private JournalException refusal(long number, Head head, String writer) {
+    String reason =
+        head.number() >= number
+            ? "%s has written up to %d. The entity runs twice, or a write has arrived late"
+                .formatted(writer, head.number())
+            : "its highest number is %d. It was purged, or an earlier write has failed"
+                .formatted(head.number());
+    return failure(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        "the journal refuses number %d from node %d, because %s. Nothing was written; the entity must recover again"
+            .formatted(number, streams.node(), reason));
+  }
+
+  private CompletionStage<String> writerOf(Head head) {
+    String[] writer = {"another writer"};
+    return walk(
+            new StreamWalk(head.offset(), 0, head.number(), 0, Integer.MAX_VALUE),
+            record -> {
+              JournalRecord value = JournalRecord.decode(record.value());
+              if (value instanceof JournalRecord.State state) {
+                writer[0] = "a writer on node " + state.node();
+              } else if (value instanceof JournalRecord.Events it && !it.events().isEmpty()) {
+                writer[0] =
+                    "the writer %s on node %d".formatted(it.events().get(0).writer(), it.node());
+              } else {
+                return true;
+              }
+              return false;
+            })
+        .handle((done, failure) -> writer[0]);
+  }
+
+  private <T> CompletionStage<T> named(CompletionStage<T> call) {
+    return call.exceptionally(
+        thrown -> {
+          Throwable cause = Failures.cause(thrown);
+          throw new JournalException(
+              cause instanceof TidemarkException it ? it.error() : ErrorCode.UNKNOWN_SERVER_ERROR,
+              "Entity %s: %s".formatted(id.persistenceId(), cause.getMessage()),
+              cause);
+        });
+  }
+}

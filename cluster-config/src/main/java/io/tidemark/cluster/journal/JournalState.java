@@ -1,0 +1,278 @@
+package io.tidemark.cluster.journal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.journal.JournalCommand.Append;
+import io.tidemark.cluster.journal.JournalCommand.Entry;
+import io.tidemark.cluster.journal.JournalCommand.Hold;
+import io.tidemark.cluster.journal.JournalCommand.Purge;
+import io.tidemark.cluster.journal.JournalCommand.Result;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.record.Record;
+import io.tidemark.standby.ReplicatedState;
+import io.tidemark.standby.StateHost;
+import io.tidemark.standby.StateLog;
+import io.tidemark.stream.FieldReader;
+import io.tidemark.stream.FieldWriter;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.IndexCheckpoint;
+import io.tidemark.stream.StreamIndex;
+import io.tidemark.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * One partition of the journal on one replica. A command is a {@link JournalCommand}. A query is a
+ * stream's key, and its answer is the head.
+ *
+ * <p>Invariant: the index has only committed records, so it is never rewound. The leader checks an
+ * append against the writes in flight first, and then against the index.
+ */
+public final class JournalState implements ReplicatedState {
+  /**
+   * The keys of holds begin with it. Their records have a link, whose number is the held offset.
+   */
+  private static final String HOLDS = "holds/";
+
+  private static final int MAX_HOLDS = 1_000;
+  private static final int REPLY_BYTES = 32;
+
+  /**
+   * @param salt secret, for a new index
+   * @param checkpoint the last one that was written; null for none
+   * @param writer stores a checkpoint, and may block
+   * @param checkpointBytes least size of the records between two checkpoints
+   */
+  public record Setup(
+      UUID salt,
+      IndexCheckpoint checkpoint,
+      Consumer<IndexCheckpoint> writer,
+      long checkpointBytes) {}
+
+  /** A record in flight. Each has its own offset, so only the key's last one equals its entry. */
+  private record Pending(String key, long offset, Head head) {}
+
+  private final StateHost host;
+  private final Consumer<IndexCheckpoint> writer;
+  private final long checkpointBytes;
+  private final Map<String, Pending> inFlight = new HashMap<>();
+  private final Map<String, Long> holds = new TreeMap<>();
+  private final StreamIndex index;
+  private ByteBuffer restored;
+  private StateLog log;
+  private long bytesSinceCheckpoint;
+  private boolean isWritingCheckpoint;
+  private long refusedWrites;
+
+  public JournalState(StateHost host, Setup setup) {
+    this.host = host;
+    this.writer = setup.writer();
+    this.checkpointBytes = setup.checkpointBytes();
+    IndexCheckpoint checkpoint = host.isReload() ? null : setup.checkpoint();
+    this.index = checkpoint == null ? new StreamIndex(setup.salt()) : checkpoint.index();
+    if (checkpoint != null) {
+      FieldReader in = new FieldReader(ByteBuffer.wrap(checkpoint.rest()));
+      restored = in.bytes();
+      in.list(it -> holds.put(it.text(), it.number()));
+    }
+  }
+
+  @Override
+  public ByteBuffer restored() {
+    return restored;
+  }
+
+  @Override
+  public void apply(Record record, Object attachment) {
+    StreamLink link = record.value() == null ? null : StreamLink.in(record.headers());
+    if (isHold(record.key())) {
+      holds.compute(
+          UTF_8.decode(record.key().duplicate()).toString(),
+          (key, old) -> link == null ? null : link.number());
+    } else if (link == null) {
+      index.remove(record.key());
+    } else {
+      index.put(record.key(), new Head(link.number(), record.offset()));
+    }
+    if (attachment instanceof Pending pending) {
+      inFlight.remove(pending.key(), pending);
+    }
+    bytesSinceCheckpoint +=
+        record.key().remaining() + (link == null ? 0 : record.value().remaining());
+  }
+
+  private static boolean isHold(ByteBuffer key) {
+    for (int i = 0; i < HOLDS.length(); i++) {
+      if (i == key.remaining() || key.get(key.position() + i) != HOLDS.charAt(i)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void lead(StateLog led) {
+    log = led;
+  }
+
+  @Override
+  public void stepDown() {
+    log = null;
+    inFlight.clear();
+  }
+
+  @Override
+  public ByteBuffer command(ByteBuffer bytes) {
+    JournalCommand command;
+    try {
+      command = JournalCommand.decode(bytes);
+    } catch (IllegalArgumentException e) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, e.getMessage());
+    }
+    if (command instanceof Append append) {
+      return append(append);
+    } else if (command instanceof Purge purge) {
+      return purge(purge.key());
+    } else if (command instanceof Hold hold) {
+      return hold(hold);
+    }
+    throw new IllegalArgumentException("unknown command " + command);
+  }
+
+  private ByteBuffer append(Append append) {
+    ByteBuffer key = keyOf(append.key());
+    ByteBuffer failure = check(append.key(), key, append.entries());
+    if (failure != null) {
+      return failure;
+    }
+    Head head = headOf(append.key(), key);
+    if (!matches(append.number(), head.number()) || !matches(append.offset(), head.offset())) {
+      refusedWrites++;
+      return new Result(false, head).encode();
+    }
+    for (Entry entry : append.entries()) {
+      long offset = log.nextOffset();
+      StreamLink link = new StreamLink(head.offset(), Math.max(head.number(), entry.number()));
+      Header keepFrom = KeepFrom.header(Math.max(0, Math.min(entry.keepFrom(), offset)));
+      head = new Head(link.number(), offset);
+      write(append.key(), key, entry.value(), List.of(link.header(), keepFrom), head);
+    }
+    return new Result(true, head).encode();
+  }
+
+  private static boolean matches(long expected, long actual) {
+    return expected == JournalCommand.ANY || expected == actual;
+  }
+
+  /** Returns the reply to a write that cannot run; otherwise null. */
+  private ByteBuffer check(String name, ByteBuffer key, List<Entry> entries) {
+    if (name.isEmpty() || name.charAt(0) == 0 || name.startsWith(HOLDS)) {
+      return Result.failure(ErrorCode.INVALID_REQUEST, "this key is reserved");
+    }
+    long bytes = (long) REPLY_BYTES + key.remaining() + JournalCommand.RECORD_BYTES;
+    for (int i = 0; i < entries.size(); i++) {
+      bytes += entries.get(i).value().remaining();
+      bytes += i == 0 ? 0 : key.remaining() + JournalCommand.RECORD_BYTES;
+    }
+    if (bytes > host.maxBytes()) {
+      return Result.failure(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "the write has %d bytes, but the leader's limit is %d; make it smaller"
+              .formatted(bytes, host.maxBytes()));
+    }
+    // Deletions change no number, and let the cleaner free records.
+    boolean freesSpace =
+        entries.stream().allMatch(it -> it.number() == 0 && it.keepFrom() != Entry.KEEP_ALL);
+    String full = freesSpace ? null : host.diskFull();
+    return full == null
+        ? null
+        : Result.failure(ErrorCode.DISK_FULL, "nothing was written. " + full);
+  }
+
+  private ByteBuffer purge(String name) {
+    ByteBuffer key = keyOf(name);
+    ByteBuffer failure = check(name, key, List.of());
+    if (failure == null && headOf(name, key).offset() >= 0) {
+      write(name, key, null, List.of(), Head.NONE);
+    }
+    return failure == null ? new Result(true, Head.NONE).encode() : failure;
+  }
+
+  private ByteBuffer hold(Hold hold) {
+    String name = HOLDS + hold.reader();
+    Pending pending = inFlight.get(name);
+    long held = pending == null ? holds.getOrDefault(name, Hold.RELEASE) : pending.head().number();
+    boolean releases = hold.offset() < 0;
+    if (name.length() > 255 || !releases && held < 0 && holds.size() >= MAX_HOLDS) {
+      return Result.failure(
+          ErrorCode.INVALID_REQUEST,
+          "allowed are %d outboxes with names of 249 characters; remove one".formatted(MAX_HOLDS));
+    }
+    if (releases && held >= 0) {
+      write(name, keyOf(name), null, List.of(), new Head(Hold.RELEASE, -1));
+    } else if (hold.offset() > held) {
+      List<Header> link = List.of(new StreamLink(-1, hold.offset()).header());
+      write(name, keyOf(name), ByteBuffer.allocate(0), link, new Head(hold.offset(), -1));
+    }
+    return new Result(true, new Head(Math.max(held, hold.offset()), -1)).encode();
+  }
+
+  private static ByteBuffer keyOf(String name) {
+    return ByteBuffer.wrap(name.getBytes(UTF_8));
+  }
+
+  private Head headOf(String name, ByteBuffer key) {
+    Pending pending = inFlight.get(name);
+    return pending == null ? index.get(key) : pending.head();
+  }
+
+  private void write(
+      String name, ByteBuffer key, ByteBuffer value, List<Header> headers, Head head) {
+    Pending pending = new Pending(name, log.nextOffset(), head);
+    inFlight.put(name, pending);
+    log.append(key, value, headers, pending);
+  }
+
+  @Override
+  public void query(ByteBuffer key, Consumer<ByteBuffer> answer) {
+    answer.accept(new Result(true, index.get(key)).encode());
+  }
+
+  @Override
+  public long compactionLimit(long applied) {
+    return holds.values().stream().reduce(applied, Math::min);
+  }
+
+  /** A checkpoint never writes more than the records since the last one did. */
+  @Override
+  public void timePassed() {
+    if (isWritingCheckpoint
+        || bytesSinceCheckpoint < Math.max(checkpointBytes, index.bytes())
+        || !host.isCaughtUp()) {
+      return;
+    }
+    FieldWriter rest = new FieldWriter().bytes(host.checkpoint());
+    rest.list(holds.entrySet(), (out, it) -> out.text(it.getKey()).number(it.getValue()));
+    IndexCheckpoint checkpoint = new IndexCheckpoint(index.copy(), rest.toArray());
+    bytesSinceCheckpoint = 0;
+    isWritingCheckpoint = true;
+    host.offload(
+        () -> {
+          writer.accept(checkpoint);
+          return false;
+        },
+        writing -> isWritingCheckpoint = writing);
+  }
+
+  @Override
+  public JournalStatus status() {
+    return new JournalStatus(index.size(), index.bytes(), refusedWrites);
+  }
+}

@@ -1,0 +1,140 @@
+package io.tidemark.cluster.journal;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.record.Record;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.StreamLink;
+import io.tidemark.stream.StreamWalk;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Reads an entity's events in their order, one page at a time. Links lead only backwards. So it
+ * first walks back and notes where each page begins, and then reads the pages again, the oldest
+ * first. A usual history has one page, which is read once.
+ */
+public final class Replay {
+  private final EntityStream stream;
+  private final long to;
+
+  /** The pages that are left, the oldest first. */
+  private final Deque<StreamWalk> pages = new ArrayDeque<>();
+
+  /** Null once the walk back has begun. */
+  private Head head;
+
+  /** The head of the history that is read. Events up to {@code to} after it follow a purge. */
+  private long lastOffset;
+
+  private long from;
+  private long deletedTo;
+  private boolean hasEmitted;
+
+  Replay(EntityStream stream, Head head, long from, long to) {
+    this.stream = stream;
+    this.head = head;
+    this.from = Math.max(1, from);
+    this.to = Math.min(to, head.number());
+  }
+
+  public boolean hasNext() {
+    return from <= to && (head != null || !pages.isEmpty());
+  }
+
+  /** The highest deleted sequence number in the range, known after the first page; else 0. */
+  public long deletedTo() {
+    return deletedTo;
+  }
+
+  /** The next events, possibly none. Call it again only when the result has completed. */
+  public CompletionStage<List<StoredEvent>> next() {
+    if (head != null) {
+      Head known = head;
+      head = null;
+      return stream.fromHead(CompletableFuture.completedFuture(known), this::walkBack);
+    }
+    return stream
+        .page(pages.remove())
+        .thenCompose(
+            page ->
+                // In other batches than at the first read, a page can end earlier.
+                page.next() >= 0
+                    ? stream.fromHead(this::walkBack)
+                    : CompletableFuture.completedFuture(eventsOf(stream.recordsOf(page))))
+        .exceptionallyCompose(
+            failure ->
+                EntityStream.isOvertaken(failure)
+                    ? stream.fromHead(this::walkBack)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletionStage<List<StoredEvent>> walkBack(Head current) {
+    if (current.number() < to) {
+      throw purged();
+    }
+    lastOffset = hasEmitted ? lastOffset : current.offset();
+    pages.clear();
+    return walkBack(
+        new StreamWalk(current.offset(), 0, from, EntityStream.PAGE_BYTES, Integer.MAX_VALUE));
+  }
+
+  private CompletionStage<List<StoredEvent>> walkBack(StreamWalk walk) {
+    return stream
+        .page(walk)
+        .thenCompose(
+            page -> {
+              List<Record> records = stream.recordsOf(page);
+              records.forEach(it -> deletedTo = Math.max(deletedTo, deletedBy(it)));
+              if (page.next() >= 0) {
+                long floor = records.get(records.size() - 1).offset();
+                pages.push(
+                    new StreamWalk(walk.offset(), floor, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                return walkBack(walk.after(page));
+              }
+              if (hasEmitted && deletedTo >= from) {
+                throw stream.failure(
+                    ErrorCode.INVALID_REQUEST,
+                    "its events up to %d were deleted while they were read; read again"
+                        .formatted(deletedTo));
+              }
+              return CompletableFuture.completedFuture(eventsOf(records));
+            });
+  }
+
+  private List<StoredEvent> eventsOf(List<Record> newestFirst) {
+    List<StoredEvent> events = new ArrayList<>();
+    for (int i = newestFirst.size() - 1; i >= 0; i--) {
+      Record record = newestFirst.get(i);
+      if (JournalRecord.decode(record.value()) instanceof JournalRecord.Events write) {
+        for (StoredEvent it : write.events()) {
+          if (it.sequenceNr() >= from && it.sequenceNr() > deletedTo && it.sequenceNr() <= to) {
+            if (record.offset() > lastOffset) {
+              throw purged();
+            }
+            events.add(it);
+          }
+        }
+      }
+      from = Math.max(from, StreamLink.in(record.headers()).number() + 1);
+    }
+    hasEmitted |= !events.isEmpty();
+    return events;
+  }
+
+  private JournalException purged() {
+    return stream.failure(ErrorCode.INVALID_REQUEST, "it was purged while its events were read");
+  }
+
+  /** A deletion hides no event that follows it, even if a purge has lowered the numbers. */
+  static long deletedBy(Record record) {
+    return !JournalRecord.isEvents(record.value())
+            && JournalRecord.decode(record.value()) instanceof JournalRecord.EventsDeleted it
+        ? Math.min(it.toSequenceNr(), StreamLink.in(record.headers()).number())
+        : 0;
+  }
+}

@@ -1,0 +1,27 @@
+package io.tidemark.cluster.journal;
+
+import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.StreamWalk;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The partitions of the journal's topic. Commands and heads of one partition take effect in the
+ * order of the calls. After a failed command, it is unknown whether it took effect.
+ */
+public interface Streams {
+  /** Runs a command once, however often it is sent. */
+  CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command);
+
+  /** A linearizable read. */
+  CompletionStage<Head> head(int partition, String key);
+
+  /** Reads from any replica that has committed the walk's offset. */
+  CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk);
+
+  /** The size that the records of one command can have, in bytes. */
+  int maxBytes();
+
+  /** The broker ID that records name as their writer. */
+  int node();
+}

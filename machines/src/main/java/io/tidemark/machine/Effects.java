@@ -1,0 +1,71 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.core.MachineLogic;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Creates the {@link Effect} of one command, and describes where that command runs.
+ *
+ * @param <E> type of the events
+ * @param <S> type of the state
+ */
+public final class Effects<E, S> {
+  private final MachineLogic.Context context;
+
+  Effects(MachineLogic.Context context) {
+    this.context = context;
+  }
+
+  /** Stores an event, and applies it to the state. */
+  public Effect.Builder<E, S> persist(E event) {
+    return persistAll(List.of(event));
+  }
+
+  /** Stores all of these events or none, and applies them in order. */
+  public Effect.Builder<E, S> persistAll(List<? extends E> events) {
+    return new Effect.Builder<>(List.copyOf(events), List.of());
+  }
+
+  /** Stores no event. Use it to change only timers. */
+  public Effect.Builder<E, S> none() {
+    return persistAll(List.of());
+  }
+
+  /**
+   * Only replies, for example with a rejection. This reply is committed too, so a replaced leader
+   * cannot give it (M6).
+   *
+   * @param <R> type of the reply
+   */
+  public <R> Effect<E, S, R> reply(R reply) {
+    return none().thenReply(state -> reply);
+  }
+
+  /** The ID of this machine. */
+  public String machineId() {
+    return context.machineId();
+  }
+
+  /**
+   * The log offset that this command's first event gets. It is higher than that of each earlier
+   * event of this machine. Use it as a revision or a fencing token.
+   */
+  public long offset() {
+    return context.offset();
+  }
+
+  /** The leader's wall clock. It never goes back for a machine, even with a new leader. */
+  public Instant now() {
+    return Instant.ofEpochMilli(context.timestampMs());
+  }
+
+  /**
+   * The highest version that all replicas have had; it never falls (M17). Persist a new type of
+   * event only when this is at least the version that added its handler. It is 1 until each replica
+   * has reported a higher one.
+   */
+  public int version() {
+    return context.version();
+  }
+}

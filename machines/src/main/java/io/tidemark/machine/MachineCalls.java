@@ -1,0 +1,128 @@
+package io.tidemark.machine;
+
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.internal.SessionClient;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineReply;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.protocol.SessionRequest.Kind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/** Turns calls to the machines of one type into calls of a session, and their results back. */
+final class MachineCalls {
+  /** A watch asks again after this time, for as long as an outage lasts. */
+  private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(30);
+
+  /**
+   * @param key the idempotency key; empty for none
+   */
+  record Call(Kind kind, String id, String key, Object message, long position, Duration timeout) {}
+
+  /** A reply, with its bytes and the position that it reflects. */
+  record Reply<R>(R value, ByteBuffer bytes, long position) {}
+
+  private final TypeLogic<?> logic;
+  private final SessionClient client;
+
+  MachineCalls(TypeLogic<?> logic, SessionClient client) {
+    this.logic = logic;
+    this.client = client;
+  }
+
+  String nameOf(String id) {
+    return "machine '%s' of type '%s'".formatted(id, logic.name());
+  }
+
+  long position(String id) {
+    return client.position(count -> MachineCall.partitionOf(id, count));
+  }
+
+  MachineException nullReply(String id) {
+    return new MachineException(
+        ErrorCode.HANDLER_FAILED,
+        true,
+        nameOf(id) + " replied with null, which is no message for an actor; reply with Done");
+  }
+
+  <R> void start(Call call, CompletableFuture<Reply<R>> result) {
+    Objects.requireNonNull(call.message(), "message");
+    ByteBuffer body;
+    try {
+      body = new MachineCall(call.id(), call.key(), logic.encodeCall(call.message())).encode();
+    } catch (RuntimeException e) {
+      result.completeExceptionally(failure(call, ErrorCode.HANDLER_FAILED, false, e.toString()));
+      return;
+    }
+    client.call(
+        new SessionCall(
+            call.kind(),
+            count -> MachineCall.partitionOf(call.id(), count),
+            body,
+            call.position(),
+            call.timeout().toNanos(),
+            new SessionCall.Callback() {
+              @Override
+              public void replied(ByteBuffer reply, long position) {
+                complete(call, reply, position, result);
+              }
+
+              @Override
+              public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+                result.completeExceptionally(failure(call, error, outcomeUnknown, reason));
+              }
+            }));
+  }
+
+  @SuppressWarnings("unchecked")
+  private <R> void complete(
+      Call call, ByteBuffer bytes, long position, CompletableFuture<Reply<R>> result) {
+    try {
+      MachineReply reply = MachineReply.decode(bytes);
+      if (reply.error() == ErrorCode.NONE) {
+        R value = (R) logic.decodeReply(call.message(), reply.value());
+        result.complete(new Reply<>(value, bytes, position));
+      } else {
+        result.completeExceptionally(failure(call, reply.error(), false, reply.reason()));
+      }
+    } catch (Exception | LinkageError e) {
+      boolean hasRun = call.kind() == Kind.COMMANDS;
+      result.completeExceptionally(
+          failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e));
+    }
+  }
+
+  private MachineException failure(Call call, ErrorCode error, boolean isUnknown, String reason) {
+    return new MachineException(
+        error,
+        isUnknown,
+        "%s to %s failed, and %s: %s"
+            .formatted(
+                call.message().getClass().getSimpleName(),
+                nameOf(call.id()),
+                isUnknown ? "its outcome is unknown" : "has changed nothing",
+                reason));
+  }
+
+  /**
+   * Answers a query after a change at or above the position, or after some seconds. Empty after a
+   * time-out.
+   */
+  <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<R> query, long position) {
+    CompletableFuture<Reply<R>> result = new CompletableFuture<>();
+    start(new Call(Kind.WATCH, id, "", query, position, WATCH_TIMEOUT), result);
+    return result.handle(
+        (reply, failure) -> {
+          if (failure instanceof MachineException it && it.error() != ErrorCode.REQUEST_TIMED_OUT) {
+            throw new CompletionException(failure);
+          }
+          return Optional.ofNullable(reply);
+        });
+  }
+}

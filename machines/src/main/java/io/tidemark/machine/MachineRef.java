@@ -1,0 +1,175 @@
+package io.tidemark.machine;
+
+import akka.NotUsed;
+import akka.actor.typed.ActorRef;
+import akka.japi.Pair;
+import akka.pattern.StatusReply;
+import akka.stream.javadsl.Flow;
+import akka.stream.javadsl.Source;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.protocol.SessionRequest.Kind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * One machine, wherever it runs. A ref is cheap, immutable and thread-safe.
+ *
+ * <p>Each command runs once, through retries and fail-overs. The commands of one {@code MachineSet}
+ * to one machine run in the order of the calls (M5). Calls fail with {@link MachineException}.
+ * Their stages complete on an actor's thread: do not block in a callback.
+ */
+public final class MachineRef {
+  private final MachineCalls calls;
+  private final String id;
+  private final Duration timeout;
+
+  MachineRef(MachineCalls calls, String id, Duration timeout) {
+    this.calls = calls;
+    this.id = id;
+    this.timeout = timeout;
+  }
+
+  /** The machine's ID. */
+  public String id() {
+    return id;
+  }
+
+  /** The same machine with another time limit for each call, including its retries. */
+  public MachineRef withTimeout(Duration limit) {
+    if (limit.toMillis() < 1 || limit.toDays() > 365) {
+      throw new IllegalArgumentException("time-out " + limit + "; allowed: 1 ms to 365 days");
+    }
+    return new MachineRef(calls, id, limit);
+  }
+
+  /**
+   * Runs a command. The reply comes when its effect is committed.
+   *
+   * @param <R> type of the reply
+   */
+  public <R> CompletionStage<R> ask(Command<R> command) {
+    return call(Kind.COMMANDS, "", command, 0);
+  }
+
+  /**
+   * Runs a command, unless this machine has already run one with the key. Then it returns that
+   * reply. Use it to repeat a command after an unknown outcome, or after the caller has restarted.
+   * A command that fails does not use up its key.
+   *
+   * @param idempotencyKey 1 to 1,000 characters; kept for a day by default
+   * @param <R> type of the reply
+   */
+  public <R> CompletionStage<R> ask(Command<R> command, String idempotencyKey) {
+    return call(Kind.COMMANDS, MachineCall.checked("idempotency key", idempotencyKey), command, 0);
+  }
+
+  /**
+   * Reads linearizably (M8): the answer includes each command that any caller has completed, and
+   * this caller's earlier commands. It writes nothing, and needs no clock.
+   *
+   * @param <R> type of the answer
+   */
+  public <R> CompletionStage<R> ask(Query<R> query) {
+    return call(Kind.READ, "", query, 0);
+  }
+
+  /**
+   * Runs a command, and sends its reply or its {@link MachineException} to an actor.
+   *
+   * @param <R> type of the reply
+   */
+  public <R> void tell(Command<R> command, ActorRef<StatusReply<R>> replyTo) {
+    CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
+    // Before the call begins, so that the replies keep their order.
+    result.whenComplete(
+        (reply, failure) ->
+            replyTo.tell(
+                failure == null && reply.value() != null
+                    ? StatusReply.success(reply.value())
+                    : StatusReply.error(failure == null ? calls.nullReply(id) : failure)));
+    calls.start(new MachineCalls.Call(Kind.COMMANDS, id, "", command, 0, timeout), result);
+  }
+
+  /**
+   * Runs the commands of a stream in order, and emits their replies. It fails with the first
+   * command that fails; later ones that were in flight may still run.
+   *
+   * @param inFlight how many commands may wait for their replies
+   * @param <C> type of the commands
+   * @param <R> type of the replies
+   */
+  public <R, C extends Command<R>> Flow<C, R, NotUsed> flow(int inFlight) {
+    return Flow.<C>create().mapAsync(inFlight, command -> ask(command));
+  }
+
+  /**
+   * Reads this node's copy, or the leader's if it has none (M9). The answer may be old. But it
+   * includes this caller's completed commands, and is never older than its earlier answers.
+   *
+   * @param <R> type of the answer
+   */
+  public <R> CompletionStage<R> askLocal(Query<R> query) {
+    return askLocal(query, 0);
+  }
+
+  /**
+   * Like {@link #askLocal(Query)}, but also includes all that another caller had seen.
+   *
+   * @param position that caller's {@link #position} for this machine
+   * @param <R> type of the answer
+   */
+  public <R> CompletionStage<R> askLocal(Query<R> query, long position) {
+    return call(Kind.READ_LOCAL, "", query, position);
+  }
+
+  /** How far this caller has seen the machine's log. */
+  public long position() {
+    return calls.position(id);
+  }
+
+  /**
+   * Emits the current answer to a query, and then each different one. It may skip states, never
+   * goes back, and reaches the newest one (M9). It outlasts outages, and fails if the query does.
+   *
+   * @param <R> type of the answer, which must not be null
+   */
+  public <R> Source<R, NotUsed> watch(Query<R> query) {
+    return Source.<Long, Optional<MachineCalls.Reply<R>>>unfoldAsync(
+            0L,
+            position ->
+                calls
+                    .<R>awaitChange(id, query, position)
+                    .thenApply(
+                        it ->
+                            Optional.of(
+                                Pair.create(
+                                    it.map(MachineCalls.Reply::position).orElse(position), it))))
+        .mapConcat(it -> it.stream().toList())
+        .statefulMapConcat(
+            () -> {
+              AtomicReference<ByteBuffer> last = new AtomicReference<>();
+              return reply ->
+                  reply.bytes().equals(last.getAndSet(reply.bytes()))
+                      ? List.of()
+                      : List.of(Objects.requireNonNull(reply.value(), "a watched answer is null"));
+            });
+  }
+
+  private <R> CompletionStage<R> call(Kind kind, String key, Object message, long position) {
+    CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
+    CompletionStage<R> value = result.thenApply(MachineCalls.Reply::value);
+    calls.start(new MachineCalls.Call(kind, id, key, message, position, timeout), result);
+    return value;
+  }
+
+  @Override
+  public String toString() {
+    return calls.nameOf(id);
+  }
+}

@@ -1,0 +1,45 @@
+package io.tidemark.machine;
+
+import io.tidemark.client.internal.SessionClient;
+import io.tidemark.common.Header;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineRecords;
+import io.tidemark.machine.internal.TypeLogic;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** All machines of one type. Thread-safe. */
+public final class MachineSet {
+  private final TypeLogic<?> logic;
+  private final MachineCalls calls;
+  private final Duration timeout;
+
+  MachineSet(TypeLogic<?> logic, SessionClient client, Duration timeout) {
+    this.logic = logic;
+    this.calls = new MachineCalls(logic, client);
+    this.timeout = timeout;
+  }
+
+  /**
+   * Returns a machine. Each ID has one, which has the empty state until its first event. Its calls
+   * time out after {@code tidemark.client.api-timeout}.
+   *
+   * @param id 1 to 1,000 characters
+   */
+  public MachineRef refFor(String id) {
+    return new MachineRef(calls, MachineCall.checked("machine ID", id), timeout);
+  }
+
+  /**
+   * Reads a record of the type's topic. The key of an event is its machine's ID in UTF-8.
+   *
+   * @return empty for the other records, such as snapshots, timers and sessions
+   * @throws IllegalArgumentException when the type does not know the event, or cannot read it
+   */
+  public Optional<Object> eventOf(@Nullable ByteBuffer value, List<Header> headers) {
+    return Optional.ofNullable(MachineRecords.eventOf(value, headers)).map(logic::decodeEvent);
+  }
+}

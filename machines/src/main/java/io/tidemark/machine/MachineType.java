@@ -1,0 +1,192 @@
+package io.tidemark.machine;
+
+import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.protocol.TopicName;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.BiFunction;
+
+/**
+ * A type of replicated state machine: an empty state, and handlers for commands, queries and
+ * events. Immutable: each method returns a new type.
+ *
+ * <pre>{@code
+ * MachineType.<Added, Long>of("counter", 0L)
+ *     .onCommand(Add.class, (sum, add, effect) ->
+ *         effect.persist(new Added(add.n())).thenReply(after -> after))
+ *     .onQuery(Get.class, (sum, get) -> sum)
+ *     .onEvent(Added.class, (sum, added) -> sum + added.n());
+ * }</pre>
+ *
+ * <p>States must be immutable, and event handlers deterministic. A machine whose state equals the
+ * empty state takes no space.
+ *
+ * <p>A class with a binding in Akka's serialization uses that serializer. All others are stored as
+ * JSON, including the collections of PCollections. Commands, queries and events are known by their
+ * simple class names, so do not rename them. A handler for a sealed interface gets all of its
+ * classes.
+ *
+ * @param <E> type of the events
+ * @param <S> type of the state
+ */
+public final class MachineType<E, S> {
+  private static final int MAX_NAME_LENGTH = 200;
+
+  static {
+    MachineTypes.setReader((type, codec) -> ((MachineType<?, ?>) type).logic(codec));
+  }
+
+  /** The settings of the type's topic. They count only when it is created. */
+  record Storage(int partitions, Duration eventRetention) {}
+
+  private final String name;
+  private final S empty;
+  private final Handlers<E, S> handlers;
+  private final MachineSettings settings;
+  private final Storage storage;
+
+  private MachineType(
+      String name, S empty, Handlers<E, S> handlers, MachineSettings settings, Storage storage) {
+    this.name = name;
+    this.empty = empty;
+    this.handlers = handlers;
+    this.settings = settings;
+    this.storage = storage;
+  }
+
+  /**
+   * Creates a type without handlers.
+   *
+   * @param name 1 to 200 of a-z, A-Z, 0-9, '.', '_' and '-'
+   * @param empty the state of each machine before its first event
+   * @param <E> type of the events
+   * @param <S> type of the state
+   */
+  public static <E, S> MachineType<E, S> of(String name, S empty) {
+    if (TopicName.problemOf(name) != null || name.length() > MAX_NAME_LENGTH) {
+      throw new IllegalArgumentException(
+          "invalid machine type '%s'; allowed: 1 to %d of a-z, A-Z, 0-9, '.', '_', '-'"
+              .formatted(name, MAX_NAME_LENGTH));
+    }
+    return new MachineType<>(
+        name,
+        Objects.requireNonNull(empty, "empty"),
+        Handlers.none(),
+        MachineSettings.DEFAULT,
+        new Storage(3, Duration.ZERO));
+  }
+
+  /**
+   * Adds the handler of a command.
+   *
+   * @param <R> type of the reply
+   * @param <C> type of the command
+   */
+  public <R, C extends Command<R>> MachineType<E, S> onCommand(
+      Class<C> type, CommandHandler<E, S, C, R> handler) {
+    return with(handlers.onCommand(type, handler));
+  }
+
+  /**
+   * Adds the handler of a query. It runs on any replica, with a committed state.
+   *
+   * @param <R> type of the answer
+   * @param <Q> type of the query
+   */
+  public <R, Q extends Query<R>> MachineType<E, S> onQuery(
+      Class<Q> type, BiFunction<S, Q, R> handler) {
+    return with(handlers.onQuery(type, handler));
+  }
+
+  /**
+   * Adds the handler of an event, which returns the next state. It runs on each replica, and must
+   * give the same result everywhere: no clock, no randomness, no I/O.
+   *
+   * @param <T> type of the event
+   */
+  public <T extends E> MachineType<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
+    return with(handlers.onEvent(type, handler));
+  }
+
+  /**
+   * Spreads the machines over this many partitions; 3 by default. Each has one leader and one
+   * thread. The number is fixed when the type first starts in a cluster.
+   */
+  public MachineType<E, S> withPartitions(int partitions) {
+    requireAtLeast(1, partitions, "partitions");
+    return with(new Storage(partitions, storage.eventRetention()));
+  }
+
+  /**
+   * Keeps events in the type's topic for at least this time, for its readers. By default, a
+   * snapshot may replace them at once. This sets the topic's {@code min.compaction.lag.ms} when the
+   * type first starts in a cluster.
+   */
+  public MachineType<E, S> withEventRetention(Duration retention) {
+    requireAtLeast(0, retention.toMillis(), "event retention in ms");
+    return with(new Storage(storage.partitions(), retention));
+  }
+
+  /**
+   * Keeps at most this many machines of each partition in the heap; 100,000 by default. Idle ones
+   * leave it, and are read from the log at their next call (M12).
+   */
+  public MachineType<E, S> withMaxInMemory(int machines) {
+    requireAtLeast(1, machines, "machines in memory");
+    return with(settings.withMaxInMemory(machines));
+  }
+
+  /** Keeps the replies of idempotency keys for this time; a day by default. */
+  public MachineType<E, S> withIdempotencyRetention(Duration retention) {
+    requireAtLeast(1, retention.toMillis(), "idempotency retention in ms");
+    return with(settings.withIdempotencyMs(retention.toMillis()));
+  }
+
+  /**
+   * Sets the version of this code; 1 by default. Raise it when you add an event, and see {@link
+   * Effects#version}.
+   */
+  public MachineType<E, S> withVersion(int version) {
+    requireAtLeast(1, version, "version");
+    return with(settings.withVersion(version));
+  }
+
+  private void requireAtLeast(long least, long value, String what) {
+    if (value < least) {
+      throw new IllegalArgumentException(
+          "machine type '%s': %s = %d; allowed: from %d".formatted(name, what, value, least));
+    }
+  }
+
+  /** The name that was given to {@link #of}. */
+  public String name() {
+    return name;
+  }
+
+  /** The topic with the events of this type. ACLs name it: WRITE for commands, READ for queries. */
+  public String topic() {
+    return TopicName.MACHINES + name;
+  }
+
+  Storage storage() {
+    return storage;
+  }
+
+  TypedLogic<E, S> logic(PayloadCodec codec) {
+    return new TypedLogic<>(name, empty, handlers, settings, codec);
+  }
+
+  private MachineType<E, S> with(Handlers<E, S> others) {
+    return new MachineType<>(name, empty, others, settings, storage);
+  }
+
+  private MachineType<E, S> with(MachineSettings others) {
+    return new MachineType<>(name, empty, handlers, others, storage);
+  }
+
+  private MachineType<E, S> with(Storage other) {
+    return new MachineType<>(name, empty, handlers, settings, other);
+  }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.machine;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.SessionClient;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Node;
+import io.tidemark.cluster.internal.Standbys;
+import io.tidemark.machine.core.MachineHost;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.metadata.TopicConfig;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entry point for replicated state machines. Thread-safe.
+ *
+ * <pre>{@code
+ * MachineRef visits = Machines.get(system).init(COUNTER).refFor("visits");
+ * CompletionStage<Long> sum = visits.ask(new Add(1));
+ * }</pre>
+ */
+public final class Machines implements Extension {
+  private static final String DISPATCHER = "tidemark.machine-dispatcher";
+
+  /** Short, because a replica that has missed a tombstone notices it, and loads again. */
+  private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(10);
+
+  private static final class Id extends ExtensionId<Machines> {
+    private static final Id INSTANCE = new Id();
+
+    @Override
+    public Machines createExtension(ActorSystem<?> system) {
+      Standbys standbys = Node.of(system).standbys();
+      return new Machines(system, standbys, standbys::client);
+    }
+  }
+
+  private record Started(MachineType<?, ?> type, MachineSet set) {}
+
+  private final @Nullable Standbys standbys;
+  private final Function<String, SessionClient> clients;
+  private final PayloadCodec codec;
+  private final Duration timeout;
+  private final Map<String, Started> started = new HashMap<>();
+
+  private Machines(
+      ActorSystem<?> system, @Nullable Standbys standbys, Function<String, SessionClient> clients) {
+    this.standbys = standbys;
+    this.clients = clients;
+    this.codec = new PayloadCodec(system);
+    this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
+  }
+
+  /** The machines of this system's node. It starts the node, as {@link Tidemark#get} does. */
+  public static Machines get(ActorSystem<?> system) {
+    Tidemark.get(system);
+    return Id.INSTANCE.apply(system);
+  }
+
+  /**
+   * Calls machines from outside of the cluster, through the brokers' client ports. The actor system
+   * needs no remoting, and runs no machines. ACLs on {@link MachineType#topic} apply. Keep the
+   * result: each one has connections and sessions of its own, until the system ends.
+   *
+   * @param bootstrap {@code host:port} of the client ports of some brokers; at least one
+   * @throws IllegalArgumentException when an address or a setting is wrong
+   */
+  public static Machines connect(ActorSystem<?> system, List<String> bootstrap) {
+    TidemarkClient.checkSettings(system.settings().config());
+    ClusterNodes nodes = ClusterNodes.ofClientPorts(system, bootstrap);
+    return new Machines(system, null, topic -> new SessionClient(system, nodes, topic, -1));
+  }
+
+  /**
+   * Starts a type on this node, and creates its topic unless it exists. Call it on each node at
+   * each start. It returns at once, also while other nodes are down: calls wait until their machine
+   * has a leader. After {@link #connect}, it only prepares calls.
+   *
+   * <p>A new topic gets three replicas. It gets fewer, and the nodes warn of it later, if the
+   * cluster has fewer voters and fewer registered nodes at that moment.
+   *
+   * @throws IllegalArgumentException when another type with the same name was started here
+   */
+  public synchronized MachineSet init(MachineType<?, ?> type) {
+    Started known = started.computeIfAbsent(type.name(), name -> new Started(type, start(type)));
+    if (!known.type().equals(type)) {
+      throw new IllegalArgumentException(
+          "another machine type with the name '%s' was started here; keep the type in a constant"
+              .formatted(type.name()));
+    }
+    return known.set();
+  }
+
+  private <S> MachineSet start(MachineType<?, S> type) {
+    TypeLogic<S> logic = type.logic(codec);
+    if (standbys != null) {
+      Map<String, String> configs =
+          Map.of(
+              TopicConfig.MIN_COMPACTION_LAG,
+              String.valueOf(type.storage().eventRetention().toMillis()),
+              TopicConfig.DELETE_RETENTION,
+              String.valueOf(TOMBSTONE_RETENTION.toMillis()));
+      standbys.host(
+          type.topic(),
+          type.storage().partitions(),
+          configs,
+          DISPATCHER,
+          host -> new MachineHost<>(logic, host, UUID.randomUUID()));
+    }
+    return new MachineSet(logic, clients.apply(type.topic()), timeout);
+  }
+}

@@ -1,0 +1,132 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.protocol.Parts;
+import io.tidemark.record.Record;
+import io.tidemark.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Computes one machine's committed state from its records. After a missing record or a failed event
+ * it has no state, until its next snapshot (M15).
+ */
+final class Machine<S> {
+  /** A snapshot, and the state that this replica had when it was taken (M16). */
+  record Snapshot<S>(S own, String type, List<ByteBuffer> chunks) {
+    Payload payload() {
+      if (chunks.size() == 1) {
+        return new Payload(type, chunks.get(0));
+      }
+      ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(bytes()));
+      chunks.forEach(it -> all.put(it.duplicate()));
+      return new Payload(type, all.flip());
+    }
+
+    long bytes() {
+      return chunks.stream().mapToLong(ByteBuffer::remaining).sum();
+    }
+  }
+
+  /** A snapshot without its last chunk, and the events since its beginning. */
+  private record Pending<S>(Tip<S> begin, List<ByteBuffer> chunks, List<Payload> events) {}
+
+  private final MachineLogic<S> logic;
+  private Tip<S> tip;
+
+  /** Null while it has a state. */
+  private String fault;
+
+  private Pending<S> pending;
+
+  Machine(MachineLogic<S> logic, Tip<S> tip) {
+    this.logic = logic;
+    this.tip = tip;
+  }
+
+  Tip<S> tip() {
+    return tip;
+  }
+
+  String fault() {
+    return fault;
+  }
+
+  /** Takes the state that this replica has computed as the leader. */
+  void set(Tip<S> committed) {
+    tip = committed;
+    fault = null;
+    pending = null;
+  }
+
+  void fail(String reason) {
+    fault = fault == null ? reason : fault;
+    tip = tip.with(tip.offset(), tip.number(), null);
+  }
+
+  /** Returns a snapshot to compare with the own state, or null. */
+  Snapshot<S> apply(Record record) {
+    StreamLink link = StreamLink.in(record.headers());
+    if (link.previous() < 0) {
+      set(Tip.empty(tip.id(), logic.empty()));
+    } else if (link.previous() != tip.offset()) {
+      pending = null;
+      fail("its record at offset %d is missing".formatted(link.previous()));
+    }
+    Snapshot<S> toCompare = null;
+    Payload event = MachineRecords.eventOf(record.value(), record.headers());
+    if (event == null) {
+      toCompare = applyPart(MachineRecords.partOf(record.headers()), record);
+    } else {
+      if (pending != null) {
+        pending.events().add(event.copy());
+      }
+      applyEvent(event, record.offset());
+    }
+    tip = tip.with(record.offset(), link.number(), tip.state());
+    return toCompare;
+  }
+
+  private void applyEvent(Payload event, long offset) {
+    S before = tip.state();
+    try {
+      S after = before == null ? null : CallFailure.guarded(() -> logic.apply(before, event));
+      tip = tip.afterEvent(offset, event, after);
+    } catch (CallFailure e) {
+      fail("its event %s at offset %d failed: %s".formatted(event.type(), offset, e.getMessage()));
+    }
+  }
+
+  private Snapshot<S> applyPart(MachineRecords.Part part, Record record) {
+    char kind = part == null ? '?' : part.kind();
+    if (kind == MachineRecords.BEGIN || kind == MachineRecords.WHOLE) {
+      pending = new Pending<>(tip, new ArrayList<>(), new ArrayList<>());
+    } else if (kind != MachineRecords.CHUNK && kind != MachineRecords.END) {
+      fail("only a later release can read its record at offset " + record.offset());
+      return null;
+    }
+    if (pending == null || kind == MachineRecords.BEGIN) {
+      return null;
+    }
+    pending.chunks().add(Parts.copyOf(record.value()));
+    return kind == MachineRecords.CHUNK ? null : complete(part.type(), record.offset());
+  }
+
+  private Snapshot<S> complete(String type, long offset) {
+    Pending<S> all = pending;
+    pending = null;
+    Snapshot<S> snapshot = new Snapshot<>(all.begin().state(), type, all.chunks());
+    if (fault == null) {
+      tip = tip.withSizes(tip.eventBytes() - all.begin().eventBytes(), snapshot.bytes());
+      return snapshot;
+    }
+    try {
+      S state = CallFailure.guarded(() -> logic.restore(snapshot.payload()));
+      set(new Tip<>(tip.id(), offset, 0, state, 0, snapshot.bytes()));
+      all.events().forEach(event -> applyEvent(event, offset));
+    } catch (CallFailure e) {
+      fault = "its snapshot at offset %d cannot be read: %s".formatted(offset, e.getMessage());
+    }
+    return null;
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.machine.core;
+
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * The application's handlers and serializers for one type of machine. Each method may throw, and
+ * any thread may call it.
+ *
+ * @param <S> type of the state; immutable
+ */
+public interface MachineLogic<S> {
+  /**
+   * Where a command runs.
+   *
+   * @param offset of the command's first record
+   * @param version the highest one that all replicas have had
+   */
+  record Context(String machineId, long offset, long timestampMs, int version) {}
+
+  /**
+   * A change of a timer.
+   *
+   * @param command null cancels the timer
+   * @param delayMs −1 for a timer with a time
+   * @param atMs ms since the epoch; −1 for a timer with a delay
+   */
+  record Timer(String key, Payload command, long delayMs, long atMs) {}
+
+  /** What a command does. The runtime applies the events, and then asks for the reply. */
+  record Decision<S>(List<Payload> events, List<Timer> timers, Function<S, Payload> reply) {}
+
+  String name();
+
+  MachineSettings settings();
+
+  S empty();
+
+  Decision<S> decide(S state, Payload command, Context context);
+
+  S apply(S state, Payload event);
+
+  Payload query(S state, Payload query);
+
+  /** Throws unless {@link #restore} can read the result, because it replaces the events. */
+  Payload snapshot(S state);
+
+  S restore(Payload snapshot);
+
+  /** Returns whether the snapshot has this state. */
+  boolean matches(S state, Payload snapshot);
+}

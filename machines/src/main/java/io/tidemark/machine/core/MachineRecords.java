@@ -1,0 +1,89 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.common.Header;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * The format of a machine's records. The key is the machine's ID, and a link leads to the record
+ * before. An event has a header with its type. A part of a snapshot has another header instead.
+ */
+public final class MachineRecords {
+  /** The header of an event, with its type in UTF-8. */
+  public static final String TYPE = "type";
+
+  private static final String SNAPSHOT = "tidemark.snapshot";
+  private static final Header KEEP_ALL = KeepFrom.header(0);
+
+  /** A snapshot in one record, which replaces all before it. */
+  static final char WHOLE = 'w';
+
+  /** The state is taken here. Chunks follow, between newer events. */
+  static final char BEGIN = 'b';
+
+  static final char CHUNK = 'c';
+
+  /** The last chunk. It replaces all records before the beginning. */
+  static final char END = 'e';
+
+  /** The header of a snapshot's record. */
+  record Part(char kind, String type) {}
+
+  private MachineRecords() {}
+
+  static ByteBuffer key(String id) {
+    return ByteBuffer.wrap(id.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The key of something else that belongs to a machine. No ID contains a zero. */
+  static ByteBuffer key(char kind, String id, String name) {
+    return key("\0" + kind + id + "\0" + name);
+  }
+
+  /** The kind of such a key; 0 for the key of a machine. */
+  static char kindOf(ByteBuffer key) {
+    return key.get(key.position()) == 0 ? (char) key.get(key.position() + 1) : 0;
+  }
+
+  static String text(ByteBuffer bytes) {
+    byte[] copy = new byte[bytes.remaining()];
+    bytes.get(bytes.position(), copy);
+    return new String(copy, StandardCharsets.UTF_8);
+  }
+
+  static List<Header> eventHeaders(StreamLink link, String type) {
+    return List.of(new Header(TYPE, key(type)), link.header(), KEEP_ALL);
+  }
+
+  /**
+   * @param keepFrom the record replaces those below this offset
+   */
+  static List<Header> snapshotHeaders(StreamLink link, Part part, long keepFrom) {
+    Header header = new Header(SNAPSHOT, key(part.kind() + part.type()));
+    return List.of(header, link.header(), KeepFrom.header(keepFrom));
+  }
+
+  /** Returns null for a record that is no event. */
+  public static Payload eventOf(ByteBuffer value, List<Header> headers) {
+    String type = header(headers, TYPE);
+    return type == null || value == null ? null : new Payload(type, value);
+  }
+
+  /** Returns null for a record that is no part of a snapshot. */
+  static Part partOf(List<Header> headers) {
+    String text = header(headers, SNAPSHOT);
+    return text == null ? null : new Part(text.charAt(0), text.substring(1));
+  }
+
+  private static String header(List<Header> headers, String name) {
+    for (Header header : headers) {
+      if (header.key().equals(name) && header.value() != null) {
+        return text(header.value());
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,31 @@
+package io.tidemark.machine.core;
+
+/**
+ * The limits of one type of machine, in each partition.
+ *
+ * @param version of the application's code
+ * @param idempotencyMs how long the reply of an idempotency key is kept
+ * @param snapshotBytes a snapshot needs at least this size of events since the last one
+ * @param chunkBytes a larger state is serialized on another thread, and written in such chunks
+ */
+public record MachineSettings(
+    int version, int maxInMemory, long idempotencyMs, int snapshotBytes, int chunkBytes) {
+  public static final MachineSettings DEFAULT =
+      new MachineSettings(1, 100_000, 86_400_000, 4 << 10, 128 << 10);
+
+  public MachineSettings withVersion(int other) {
+    return new MachineSettings(other, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes);
+  }
+
+  public MachineSettings withMaxInMemory(int other) {
+    return new MachineSettings(version, other, idempotencyMs, snapshotBytes, chunkBytes);
+  }
+
+  public MachineSettings withIdempotencyMs(long other) {
+    return new MachineSettings(version, maxInMemory, other, snapshotBytes, chunkBytes);
+  }
+
+  public MachineSettings withSnapshots(int afterBytes, int inChunksOf) {
+    return new MachineSettings(version, maxInMemory, idempotencyMs, afterBytes, inChunksOf);
+  }
+}

@@ -1,0 +1,261 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.record.Record;
+import io.tidemark.standby.StateHost;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.StreamIndex;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The committed machines of one replica (M12).
+ *
+ * <p>Invariant: a machine with records is either in the heap, or in the index with its last record.
+ */
+final class MachineStore<S> implements MachineLoads.Receiver {
+  private static final long UNREADABLE_NANOS = 5_000_000_000L;
+
+  /** Each comparison holds a snapshot's bytes. */
+  private static final int MAX_COMPARISONS = 2;
+
+  private final MachineLogic<S> logic;
+  private final StateHost host;
+  private final MachineProblems problems;
+  private final MachineLoads loads;
+
+  /** The least recently used one first. */
+  private final Map<String, Machine<S>> heap = new LinkedHashMap<>(16, 0.75f, true);
+
+  private final StreamIndex index;
+
+  /** When to load the machines again whose records could not be read. */
+  private final Map<String, Long> unreadable = new LinkedHashMap<>();
+
+  private final Map<String, Set<Runnable>> watchers = new HashMap<>();
+  private long lastDeletion = -1;
+  private int comparisons;
+  private long divergences;
+  private boolean leads;
+
+  MachineStore(MachineLogic<S> logic, StateHost host, MachineProblems problems, UUID salt) {
+    this.logic = logic;
+    this.host = host;
+    this.problems = problems;
+    this.index = new StreamIndex(salt);
+    this.loads = new MachineLoads(host, this::headOf, this);
+  }
+
+  private Head headOf(String id) {
+    return index.size() == 0 ? Head.NONE : index.get(MachineRecords.key(id));
+  }
+
+  void setLeading(boolean isLeading) {
+    leads = isLeading;
+  }
+
+  /** Returns null if the machine must be loaded first. */
+  Tip<S> find(String id) {
+    Machine<S> machine = heap.get(id);
+    if (machine != null) {
+      return machine.tip();
+    }
+    return headOf(id).offset() < 0 ? Tip.empty(id, logic.empty()) : null;
+  }
+
+  /**
+   * @param then runs when {@link #find} has the machine; null for nothing
+   * @return false, and nothing is done, when too much waits already
+   */
+  boolean load(String id, Runnable then) {
+    if (loads.isFull()) {
+      return false;
+    }
+    loads.start(id, then);
+    return true;
+  }
+
+  void afterApply() {
+    loads.runReady();
+  }
+
+  /** For a machine whose tip has no state. */
+  CallFailure unavailable(String id) {
+    return new CallFailure(
+        ErrorCode.MACHINE_UNAVAILABLE, "its leader cannot serve it: " + heap.get(id).fault());
+  }
+
+  /** Applies a record that this replica has written as the leader. */
+  void set(Tip<S> tip) {
+    String id = tip.id();
+    Machine<S> machine = heap.get(id);
+    if (tip.offset() < 0) {
+      delete(id);
+    } else if (machine == null) {
+      add(new Machine<>(logic, tip));
+      loads.end(id);
+    } else {
+      machine.set(tip);
+      problems.setFault(id, null);
+    }
+    changed(id);
+  }
+
+  void apply(Record record) {
+    String id = MachineRecords.text(record.key());
+    Machine<S> machine = heap.get(id);
+    if (record.value() == null) {
+      delete(id);
+    } else if (machine != null || headOf(id).offset() < 0) {
+      applyInHeap(
+          machine == null ? new Machine<>(logic, find(id)) : machine, record, machine == null);
+    } else {
+      index.put(record.key(), new Head(0, record.offset()));
+      if (!loads.applied(id, record) && host.isCaughtUp() && loads.hasRoom()) {
+        // The machine is active again, and this replica may soon lead.
+        loads.start(id, null);
+      }
+    }
+    changed(id);
+  }
+
+  private void applyInHeap(Machine<S> machine, Record record, boolean isNew) {
+    Machine.Snapshot<S> snapshot = machine.apply(record);
+    if (isNew) {
+      add(machine);
+    }
+    problems.setFault(machine.tip().id(), machine.fault());
+    if (snapshot != null && snapshot.chunks().size() == 1 && snapshot.bytes() <= 64 << 10) {
+      compared(machine, record.offset(), differenceOf(snapshot));
+    } else if (snapshot != null && comparisons < MAX_COMPARISONS) {
+      comparisons++;
+      long offset = record.offset();
+      host.offload(
+          () -> differenceOf(snapshot),
+          difference -> {
+            comparisons--;
+            compared(machine, offset, difference);
+          });
+    }
+  }
+
+  /** Returns null if there is none. Any thread may call it. */
+  private String differenceOf(Machine.Snapshot<S> snapshot) {
+    try {
+      return CallFailure.guarded(() -> logic.matches(snapshot.own(), snapshot.payload()))
+          ? null
+          : "check that its event handlers are deterministic, and its state immutable";
+    } catch (CallFailure e) {
+      return e.getMessage();
+    }
+  }
+
+  private void compared(Machine<S> machine, long offset, String difference) {
+    String id = machine.tip().id();
+    if (difference != null) {
+      divergences++;
+      problems.note(
+          id,
+          "its state differed from the leader's snapshot at offset %d, and is loaded again: %s"
+              .formatted(offset, difference));
+      if (!leads && heap.get(id) == machine) {
+        evict(id);
+        loads.start(id, null);
+      }
+    }
+  }
+
+  private void add(Machine<S> machine) {
+    String id = machine.tip().id();
+    if (index.size() > 0) {
+      index.remove(MachineRecords.key(id));
+    }
+    heap.put(id, machine);
+    problems.setFault(id, machine.fault());
+    if (heap.size() > logic.settings().maxInMemory()) {
+      evict(heap.keySet().iterator().next());
+    }
+  }
+
+  private void evict(String id) {
+    Tip<S> tip = heap.remove(id).tip();
+    index.put(MachineRecords.key(id), new Head(0, tip.offset()));
+    problems.setFault(id, null);
+  }
+
+  private void delete(String id) {
+    lastDeletion = host.applied() - 1;
+    if (heap.remove(id) == null) {
+      index.remove(MachineRecords.key(id));
+    }
+    problems.setFault(id, null);
+    loads.end(id);
+  }
+
+  @Override
+  public void loaded(String id, Collection<Record> records) {
+    Machine<S> machine = new Machine<>(logic, Tip.empty(id, logic.empty()));
+    records.forEach(machine::apply);
+    add(machine);
+  }
+
+  @Override
+  public void failed(String id, ErrorCode error) {
+    Machine<S> machine = new Machine<>(logic, new Tip<>(id, headOf(id).offset(), 0, null, 0, 0));
+    machine.fail("its records cannot be read from the log: " + error);
+    add(machine);
+    unreadable.put(id, host.now() + UNREADABLE_NANOS);
+  }
+
+  Runnable watch(String id, long offset, Runnable changed) {
+    Tip<S> tip = find(id);
+    long last = tip == null ? headOf(id).offset() : tip.offset();
+    if ((last < 0 ? lastDeletion : last) >= offset) {
+      changed.run();
+      return () -> {};
+    }
+    Set<Runnable> all = watchers.computeIfAbsent(id, it -> new LinkedHashSet<>());
+    all.add(changed);
+    return () -> {
+      all.remove(changed);
+      watchers.computeIfPresent(id, (it, left) -> left.isEmpty() ? null : left);
+    };
+  }
+
+  private void changed(String id) {
+    Set<Runnable> all = watchers.isEmpty() ? null : watchers.remove(id);
+    if (all != null) {
+      List.copyOf(all).forEach(Runnable::run);
+    }
+  }
+
+  void timePassed() {
+    loads.timePassed();
+    for (String id : List.copyOf(unreadable.keySet())) {
+      if (unreadable.get(id) <= host.now()) {
+        unreadable.remove(id);
+        if (heap.containsKey(id) && heap.get(id).fault() != null) {
+          evict(id);
+        }
+      }
+    }
+  }
+
+  long size() {
+    return (long) heap.size() + index.size();
+  }
+
+  int inMemory() {
+    return heap.size();
+  }
+
+  long divergences() {
+    return divergences;
+  }
+}

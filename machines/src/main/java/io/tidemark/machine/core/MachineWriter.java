@@ -1,0 +1,174 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.common.Header;
+import io.tidemark.protocol.Parts;
+import io.tidemark.standby.StateHost;
+import io.tidemark.standby.StateLog;
+import io.tidemark.stream.StreamLink;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Appends a leader's events and snapshots, and keeps the uncommitted states (M2, M10). It lives for
+ * one epoch.
+ */
+final class MachineWriter<S> {
+  /** Each holds a whole state's bytes. */
+  private static final int MAX_SAVES = 2;
+
+  /** A snapshot in chunks. One chunk at a time is uncommitted, so that commands get through. */
+  private static final class Save {
+    private final long begin;
+    private Payload left;
+    private long lastChunk = Long.MAX_VALUE;
+
+    Save(long begin) {
+      this.begin = begin;
+    }
+  }
+
+  /** The bytes of a state, or why there are none. */
+  private record Saved(Payload payload, String failure) {}
+
+  private final MachineLogic<S> logic;
+  private final StateHost host;
+  private final StateLog log;
+  private final MachineProblems problems;
+
+  /** The machines with uncommitted records, and those that are being saved. */
+  private final Map<String, Tip<S>> ahead = new HashMap<>();
+
+  private final Map<String, Save> saves = new HashMap<>();
+  private long snapshots;
+
+  MachineWriter(MachineLogic<S> logic, StateHost host, StateLog log, MachineProblems problems) {
+    this.logic = logic;
+    this.host = host;
+    this.log = log;
+    this.problems = problems;
+  }
+
+  /** Returns null if the committed state is the newest. */
+  Tip<S> find(String id) {
+    return ahead.get(id);
+  }
+
+  Tip<S> appendEvent(Tip<S> before, Payload event, S state) {
+    Tip<S> after = before.afterEvent(log.nextOffset(), event, state);
+    StreamLink link = new StreamLink(before.offset(), after.number());
+    return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type()));
+  }
+
+  void appendDeletion(String id) {
+    saves.remove(id);
+    append(Tip.empty(id, logic.empty()), null, List.of());
+  }
+
+  private Tip<S> append(Tip<S> after, ByteBuffer value, List<Header> headers) {
+    log.append(MachineRecords.key(after.id()), value, headers, after);
+    ahead.put(after.id(), after);
+    return after;
+  }
+
+  private void appendPart(Tip<S> before, char kind, Payload part, long keepFrom) {
+    StreamLink link = new StreamLink(before.offset(), before.number());
+    MachineRecords.Part header = new MachineRecords.Part(kind, part.type());
+    append(
+        before.with(log.nextOffset(), before.number(), before.state()),
+        part.bytes(),
+        MachineRecords.snapshotHeaders(link, header, keepFrom));
+  }
+
+  /**
+   * Takes a snapshot when the events since the last one outweigh it. So snapshots at most double
+   * what is written.
+   *
+   * @param room the bytes that the command's group can still take
+   */
+  void snapshotIfDue(Tip<S> tip, long room) {
+    long estimate = tip.eventBytes() + tip.snapshotBytes();
+    if (tip.eventBytes() < Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
+        || saves.containsKey(tip.id())) {
+      return;
+    }
+    Saved small = estimate <= chunkBytes() ? save(tip.state()) : null;
+    int bytes = small == null || small.payload() == null ? -1 : small.payload().bytes().remaining();
+    if (bytes >= 0 && bytes <= Math.min(room, chunkBytes())) {
+      snapshots++;
+      appendPart(tip.withSizes(0, bytes), MachineRecords.WHOLE, small.payload(), log.nextOffset());
+    } else if (saves.size() < MAX_SAVES) {
+      // If this attempt fails, the next one waits for more events.
+      Save save = new Save(log.nextOffset());
+      saves.put(tip.id(), save);
+      appendPart(tip.withSizes(0, estimate), MachineRecords.BEGIN, new Payload("", Parts.NONE), 0);
+      host.offload(() -> save(tip.state()), saved -> saved(tip.id(), save, saved));
+    }
+  }
+
+  private int chunkBytes() {
+    return Math.min(logic.settings().chunkBytes(), host.maxBytes() / 2);
+  }
+
+  /** Any thread may call it. */
+  private Saved save(S state) {
+    try {
+      return new Saved(CallFailure.guarded(() -> logic.snapshot(state)), null);
+    } catch (CallFailure e) {
+      return new Saved(null, e.getMessage());
+    }
+  }
+
+  private void saved(String id, Save save, Saved result) {
+    if (saves.get(id) != save) {
+      return;
+    }
+    if (result.payload() == null) {
+      saves.remove(id);
+      ahead.computeIfPresent(id, (it, tip) -> tip.offset() < host.applied() ? null : tip);
+      problems.note(id, "it gets no snapshot, so its log grows: " + result.failure());
+    } else {
+      save.left = new Payload(result.payload().type(), result.payload().bytes().slice());
+      appendChunk(id, save);
+    }
+  }
+
+  private void appendChunk(String id, Save save) {
+    ByteBuffer left = save.left.bytes();
+    int length = Math.min(chunkBytes(), left.remaining());
+    Payload chunk = new Payload(save.left.type(), left.slice(left.position(), length));
+    left.position(left.position() + length);
+    Tip<S> tip = ahead.get(id);
+    save.lastChunk = log.nextOffset();
+    if (left.hasRemaining()) {
+      appendPart(tip, MachineRecords.CHUNK, chunk, 0);
+    } else {
+      snapshots++;
+      saves.remove(id);
+      appendPart(
+          tip.withSizes(tip.eventBytes(), left.limit()), MachineRecords.END, chunk, save.begin);
+    }
+    log.endGroup();
+  }
+
+  /** The record of this tip is committed. */
+  @SuppressWarnings("ReferenceEquality") // Comparing states would be slow, and is not needed.
+  void committed(Tip<S> tip) {
+    Save save = saves.isEmpty() ? null : saves.get(tip.id());
+    if (save == null && ahead.get(tip.id()) == tip) {
+      ahead.remove(tip.id());
+    } else if (save != null && tip.offset() == save.lastChunk) {
+      appendChunk(tip.id(), save);
+    }
+  }
+
+  /** Results of saves that still run are ignored. */
+  void close() {
+    saves.clear();
+  }
+
+  long snapshots() {
+    return snapshots;
+  }
+}

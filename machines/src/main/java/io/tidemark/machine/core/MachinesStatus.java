@@ -1,0 +1,24 @@
+package io.tidemark.machine.core;
+
+import java.util.Map;
+
+/**
+ * The machines of one type on one replica.
+ *
+ * @param machines those with events; an empty machine does not count
+ * @param commands run here as the leader since the state was loaded, including failed ones
+ * @param divergences snapshots that differed from this replica's own state (M16)
+ * @param unavailable machines that this replica cannot serve (M15)
+ * @param problems the newest faults, by machine ID; at most 20
+ */
+public record MachinesStatus(
+    String type,
+    long machines,
+    int inMemory,
+    int timers,
+    long commands,
+    long failedCommands,
+    long snapshots,
+    long divergences,
+    int unavailable,
+    Map<String, String> problems) {}

@@ -1,0 +1,19 @@
+package io.tidemark.machine.internal;
+
+import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.Payload;
+
+/**
+ * The logic of a type, with the serialization that its callers need. Each method may throw.
+ *
+ * @param <S> type of the state
+ */
+public interface TypeLogic<S> extends MachineLogic<S> {
+  /** Serializes a command or a query. */
+  Payload encodeCall(Object message);
+
+  /** Reads the reply to this command or query. */
+  Object decodeReply(Object message, Payload reply);
+
+  Object decodeEvent(Payload event);
+}

@@ -1,0 +1,79 @@
+package io.tidemark.catalog;
+
+import io.tidemark.archive.ObjectStore;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.common.Backup;
+import io.tidemark.protocol.PartitionId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The backups in one store. A cut is written only when all of its records are there, so each object
+ * {@code <cluster id>/cuts/<id>-<time>} is a complete backup.
+ */
+public record Catalog(ObjectStore store) {
+
+  private static final String ID = "(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})";
+  private static final Pattern CLUSTER = Pattern.compile(ID + "/");
+  private static final Pattern CUT = Pattern.compile(ID + "/cuts/(\\d{18})-(\\d{1,18})");
+  private static final Pattern PARTITION = Pattern.compile(ID + "/" + ID + "-(\\d{1,9})/");
+
+  /** The backups of all clusters, by time. */
+  public List<Backup> list() {
+    return matching(CLUSTER, store.folders(""))
+        .flatMap(it -> list(UUID.fromString(it.group(1))).stream())
+        .sorted(Comparator.comparingLong(Backup::timeMs))
+        .toList();
+  }
+
+  /** The backups of one cluster in the order in which they were taken, whatever the clocks said. */
+  public List<Backup> list(UUID cluster) {
+    return matching(CUT, store.list(cluster + "/cuts/", "", Integer.MAX_VALUE))
+        .map(it -> new Backup(cluster, Long.parseLong(it.group(2)), Long.parseLong(it.group(3))))
+        .toList();
+  }
+
+  /** The partitions of a cluster that have a folder, including those of deleted topics. */
+  public List<PartitionId> partitions(UUID cluster) {
+    return matching(PARTITION, store.folders(cluster + "/"))
+        .map(it -> new PartitionId(UUID.fromString(it.group(2)), Integer.parseInt(it.group(3))))
+        .toList();
+  }
+
+  private static Stream<Matcher> matching(Pattern form, List<String> names) {
+    return names.stream().map(form::matcher).filter(Matcher::matches);
+  }
+
+  public PartitionFolder folder(UUID cluster, PartitionId partition) {
+    return PartitionFolder.of(store, cluster, partition.topicId(), partition.partition());
+  }
+
+  public Cut read(Backup backup) {
+    Cut cut = Cut.decode(store.get(nameOf(backup), 0, Integer.MAX_VALUE));
+    if (cut == null || !cut.backup().equals(backup)) {
+      throw ObjectStoreException.damaged(
+          store.urlOf(nameOf(backup)),
+          cut == null ? "it has a wrong checksum" : "it has the content of another backup");
+    }
+    return cut;
+  }
+
+  public void write(Cut cut) {
+    store.put(nameOf(cut.backup()), List.of(cut.encode()));
+  }
+
+  public void delete(Backup backup) {
+    store.delete(nameOf(backup));
+  }
+
+  private static String nameOf(Backup backup) {
+    return String.format(
+        Locale.ROOT, "%s/cuts/%018d-%d", backup.clusterId(), backup.id(), backup.timeMs());
+  }
+}

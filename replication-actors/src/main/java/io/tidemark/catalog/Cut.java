@@ -1,0 +1,113 @@
+package io.tidemark.catalog;
+
+import io.tidemark.archive.LogRange;
+import io.tidemark.common.Backup;
+import io.tidemark.log.LeaderEpochs;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.metadata.Topic;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.record.Checksums;
+import io.tidemark.record.NewerVersionException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The committed state of a cluster at one instant.
+ *
+ * @param partitions all of the metadata's, except those that were being restored
+ */
+public record Cut(Backup backup, MetadataImage metadata, Map<PartitionId, Part> partitions) {
+
+  private static final byte VERSION = 1;
+  private static final int HEAD_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
+  private static final int PART_BYTES = 5 * Long.BYTES + 2 * Integer.BYTES;
+  private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
+
+  /**
+   * @param range from the log's start to its high watermark
+   * @param stable the last stable offset
+   */
+  public record Part(LogRange range, long stable) {}
+
+  /** The topics whose partitions are in the cut, by name. */
+  public List<Topic> topics() {
+    return metadata.topicsByName().values().stream()
+        .filter(it -> partitions.containsKey(new PartitionId(it.id(), 0)))
+        .toList();
+  }
+
+  public static ByteBuffer encode(LeaderEpochs epochs) {
+    ByteBuffer out = ByteBuffer.allocate(EPOCH_BYTES * epochs.entries().size());
+    epochs.entries().forEach(it -> out.putInt(it.epoch()).putLong(it.startOffset()));
+    return out.flip();
+  }
+
+  public static LeaderEpochs epochsIn(ByteBuffer bytes) {
+    List<LeaderEpochs.Entry> entries = new ArrayList<>();
+    for (ByteBuffer in = bytes.duplicate(); in.hasRemaining(); ) {
+      entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
+    }
+    return LeaderEpochs.of(entries);
+  }
+
+  /** A checksum of all that follows, the version, and the fields. */
+  ByteBuffer encode() {
+    ByteBuffer snapshot = MetadataSnapshot.of(metadata);
+    int bytes = Integer.BYTES + HEAD_BYTES + snapshot.remaining();
+    for (Part part : partitions.values()) {
+      bytes += PART_BYTES + EPOCH_BYTES * part.range().epochs().entries().size();
+    }
+    ByteBuffer out = ByteBuffer.allocate(bytes).putInt(0).put(VERSION);
+    put(out, backup.clusterId()).putLong(backup.id()).putLong(backup.timeMs());
+    out.putInt(snapshot.remaining()).put(snapshot).putInt(partitions.size());
+    partitions.forEach(
+        (id, part) -> {
+          ByteBuffer epochs = encode(part.range().epochs());
+          put(out, id.topicId()).putInt(id.partition());
+          out.putLong(part.range().start()).putLong(part.stable()).putLong(part.range().end());
+          out.putInt(epochs.remaining()).put(epochs);
+        });
+    return out.putInt(0, checksumOf(out.flip()));
+  }
+
+  /** Returns null when the checksum is wrong. */
+  static Cut decode(ByteBuffer object) {
+    ByteBuffer in = object.slice();
+    if (in.remaining() < Integer.BYTES + HEAD_BYTES || in.getInt() != checksumOf(in)) {
+      return null;
+    }
+    NewerVersionException.check("backup", in.get(), VERSION);
+    Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
+    MetadataImage metadata = MetadataSnapshot.load(bytes(in), backup.id());
+    Map<PartitionId, Part> partitions = new LinkedHashMap<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      PartitionId id = new PartitionId(uuid(in), in.getInt());
+      long start = in.getLong();
+      long stable = in.getLong();
+      partitions.put(id, new Part(new LogRange(start, in.getLong(), epochsIn(bytes(in))), stable));
+    }
+    return new Cut(backup, metadata, partitions);
+  }
+
+  private static int checksumOf(ByteBuffer object) {
+    return Checksums.of(object, Integer.BYTES, object.limit() - Integer.BYTES);
+  }
+
+  private static ByteBuffer put(ByteBuffer out, UUID id) {
+    return out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+  }
+
+  private static UUID uuid(ByteBuffer in) {
+    return new UUID(in.getLong(), in.getLong());
+  }
+
+  private static ByteBuffer bytes(ByteBuffer in) {
+    int length = in.getInt();
+    return in.position(in.position() + length).slice(in.position() - length, length);
+  }
+}

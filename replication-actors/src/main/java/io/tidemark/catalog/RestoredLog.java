@@ -1,0 +1,168 @@
+package io.tidemark.catalog;
+
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.ArchivedObject;
+import io.tidemark.archive.Cover;
+import io.tidemark.archive.LogRange;
+import io.tidemark.archive.ObjectName;
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.RestoreState;
+import io.tidemark.record.ParsedBatches;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.record.TransactionMarker;
+import io.tidemark.replication.FollowerLogRules;
+import io.tidemark.replication.PendingBatches;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Reads one partition of a backup as the events of a log. It continues wherever that log ends. Use
+ * it from one thread at a time.
+ *
+ * <p>Invariant: all replicas get the same batches, unless they are compacted.
+ */
+public final class RestoredLog {
+
+  /**
+   * A copy of a topic has producer IDs with this bit, which no running producer has. Otherwise a
+   * producer's first batches in the copy would count as retries.
+   */
+  private static final long COPIED_PRODUCER = 1L << 39;
+
+  private final Catalogs catalogs;
+  private final RestoreState restore;
+  private final PartitionId partition;
+  private Cut.Part part;
+  private PartitionFolder folder;
+  private List<ObjectName> remote;
+  private Cover cover;
+  private ArchivedObject object;
+
+  /**
+   * @param partition as the restored cluster names it
+   */
+  public RestoredLog(Catalogs catalogs, RestoreState restore, PartitionId partition) {
+    this.catalogs = catalogs;
+    this.restore = restore;
+    this.partition = partition;
+  }
+
+  /** The same partition in the backup. */
+  public static PartitionId sourceOf(PartitionId partition, RestoreState restore, Cut cut) {
+    return restore.whole()
+        ? partition
+        : cut.metadata().partitionsOf(restore.copy().topic()).get(partition.partition());
+  }
+
+  /** Returns whether the topic's old records stay in the store. */
+  public static boolean staysTiered(UUID topicId, RestoreState restore, Cut cut) {
+    return restore.tiers() && cut.metadata().topicsById().get(topicId).config().tiering() != null;
+  }
+
+  /** The objects are chosen once, because the parts of two bases must not be mixed. */
+  private void open() {
+    if (cover != null) {
+      return;
+    }
+    Cut cut = catalogs.cutOf(restore);
+    PartitionId source = sourceOf(partition, restore, cut);
+    part = cut.partitions().get(source);
+    folder = catalogs.at(restore.url()).folder(cut.backup().clusterId(), source);
+    Cover found = ArchivedLog.list(folder).cover(part.range());
+    if (!found.isComplete()) {
+      throw folder.lacks(found.firstMissingFrom(found.start()));
+    }
+    // A later trailer may know how a transaction ended that is open in the backup.
+    boolean tiers =
+        staysTiered(source.topicId(), restore, cut) && found.cleanedHighWatermark() == 0;
+    int count = tiers ? found.indexOf(part.stable()) : 0;
+    // A new follower takes its log's start from the last trailer. One that was written after the
+    // backup may know of a later deletion.
+    while (count > 0 && startIn(found.objects().get(count - 1)) > found.start()) {
+      count--;
+    }
+    remote = found.objects().subList(0, count);
+    cover = found;
+  }
+
+  private long startIn(ObjectName name) {
+    return ArchivedObject.open(folder, name).trailer().state().startOffset();
+  }
+
+  /** The objects that the log does not get. It reads them from its own cluster's store later. */
+  public List<ObjectName> remote() {
+    open();
+    return remote;
+  }
+
+  /** The next event for the log; null when the log is complete. */
+  public LogEvent next(LogState log) {
+    open();
+    ObjectName last = remote.isEmpty() ? null : remote.get(remote.size() - 1);
+    if (last != null && log.endOffset() < last.end()) {
+      return ArchivedObject.open(folder, last)
+          .installFor(new LogRange(cover.start(), cover.end(), part.range().epochs()));
+    }
+    long cleaned = cover.cleanedHighWatermark();
+    if (log.startOffset() != cover.start()
+        || log.endOffset() < cleaned && log.cleaning().highWatermark() != cleaned) {
+      return cover.firstEvent(folder);
+    }
+    return log.endOffset() < cover.end() ? batchesAfter(log) : markers(log);
+  }
+
+  private LogEvent batchesAfter(LogState log) {
+    long from = log.endOffset();
+    ObjectName name = cover.objectAt(from);
+    if (object == null || !object.name().equals(name)) {
+      object = ArchivedObject.open(folder, name);
+    }
+    List<RecordBatch> batches =
+        RecordBatches.list(object.read(object.rangeOf(from))).stream()
+            .filter(it -> it.nextOffset() > from && it.baseOffset() < cover.end())
+            .map(
+                it ->
+                    restore.whole() || !it.hasProducerId() || !it.checksumMatches()
+                        ? it
+                        : it.withProducerId(it.producerId() | COPIED_PRODUCER))
+            .toList();
+    FollowerLogRules.Checked checked =
+        FollowerLogRules.check(log, RecordBatches.join(batches), part.range().epochs().latest());
+    if (checked.problem() != null || batches.isEmpty()) {
+      throw ObjectStoreException.damaged(
+          folder.store().urlOf(folder.path() + name),
+          Objects.requireNonNullElse(checked.problem(), "it lacks offset " + from));
+    }
+    return appended(checked.good());
+  }
+
+  /** No coordinator knows the copy of a topic, so its open transactions end here. */
+  private LogEvent markers(LogState log) {
+    if (restore.whole() || log.transactions().open().isEmpty()) {
+      return null;
+    }
+    PendingBatches markers = new PendingBatches(log.lastEpoch(), log.endOffset());
+    new TreeMap<>(log.transactions().open())
+        .forEach(
+            (id, open) -> {
+              boolean commit =
+                  restore.copy().commits().stream().anyMatch(it -> (it | COPIED_PRODUCER) == id);
+              markers.add(
+                  new TransactionMarker(id, open.producerEpoch(), commit, 0)
+                      .batch(restore.backup().timeMs()));
+            });
+    return appended(markers.take());
+  }
+
+  private static LogEvent appended(ParsedBatches batches) {
+    return new LogEvent.BatchesAppended(
+        batches, batches.list().get(batches.list().size() - 1).nextOffset());
+  }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.standby;
+
+import io.tidemark.common.Header;
+import io.tidemark.coordinator.CoordinatorLog;
+import io.tidemark.coordinator.CoordinatorRecord;
+import io.tidemark.protocol.Parts;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/** Gives a leader's records their offsets, and passes them to its coordinator in groups. */
+final class RecordGroups implements StateLog {
+  private static final long BUSY_BYTES = 8 << 20;
+
+  /** A record, and what the state has attached to it. */
+  record Entry(Record record, Object attachment) {}
+
+  /** Records for one batch. */
+  record Group(int epoch, List<Entry> entries, int estimatedBytes) implements CoordinatorRecord {}
+
+  private final int epoch;
+  private final CoordinatorLog<Group> log;
+  private final RuntimeRecords committed;
+  private final LongSupplier wallClockMs;
+  private List<Entry> open = new ArrayList<>();
+  private int openBytes;
+  private long uncommittedBytes;
+  private long nextOffset;
+  private long timestamp;
+
+  RecordGroups(
+      int epoch, CoordinatorLog<Group> log, RuntimeRecords committed, LongSupplier wallClockMs) {
+    this.epoch = epoch;
+    this.log = log;
+    this.committed = committed;
+    this.wallClockMs = wallClockMs;
+  }
+
+  Group marker() {
+    Record marker = new Record(-1, timestamp(), RuntimeRecords.MARKER_KEY, Parts.NONE, List.of());
+    return new Group(epoch, List.of(new Entry(marker, null)), 0);
+  }
+
+  void startAt(long offset) {
+    nextOffset = offset;
+  }
+
+  @Override
+  public long nextOffset() {
+    return nextOffset;
+  }
+
+  @Override
+  public long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment) {
+    open.add(new Entry(new Record(nextOffset, timestamp(), key, value, headers), attachment));
+    openBytes +=
+        RecordBatchBuilder.bytesOfOne(key, value, headers)
+            - RecordBatch.HEADER_BYTES
+            + Integer.BYTES;
+    return nextOffset++;
+  }
+
+  int openBytes() {
+    return openBytes;
+  }
+
+  @Override
+  public void endGroup() {
+    if (!open.isEmpty()) {
+      Group group = new Group(epoch, open, openBytes);
+      uncommittedBytes += openBytes;
+      open = new ArrayList<>();
+      openBytes = 0;
+      log.append(() -> group);
+    }
+  }
+
+  void committed(Group group) {
+    uncommittedBytes -= group.estimatedBytes();
+  }
+
+  @Override
+  public boolean isBusy() {
+    return uncommittedBytes >= BUSY_BYTES;
+  }
+
+  @Override
+  public long timestamp() {
+    timestamp = Math.max(Math.max(timestamp, committed.timestamp), wallClockMs.getAsLong());
+    return timestamp;
+  }
+
+  @Override
+  public int version() {
+    return committed.version;
+  }
+}

@@ -1,0 +1,214 @@
+package io.tidemark.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * A leader's sessions (M5 to M7). It runs each command once and in its session's order, and answers
+ * a repeated one from the session.
+ *
+ * <p>Invariant: a command's records and its reply are in one group.
+ */
+final class SessionCommands {
+  static final int MAX_SESSIONS = 10_000;
+
+  /** A session runs no commands while its client has not acknowledged this many bytes. */
+  private static final int MAX_KEPT_BYTES = 4 << 20;
+
+  private static final int MAX_WAITING_REQUESTS = 4;
+  private static final long EXPIRY_CHECKS = 10;
+
+  private static final class Asked {
+    private final SessionRequest request;
+    private final List<ByteBuffer> commands;
+    private final Consumer<SessionResponse> answer;
+
+    /** The replies so far; null until its turn. It may continue once for each of its commands. */
+    private List<ByteBuffer> replies;
+
+    Asked(SessionRequest request, Consumer<SessionResponse> answer) {
+      this.request = request;
+      this.commands = Parts.split(request.calls());
+      this.answer = answer;
+    }
+  }
+
+  private final AppliedLog applied;
+  private final RecordGroups log;
+  private final long timeoutNanos;
+
+  /** Including uncommitted records. */
+  private final Map<Long, Session> sessions;
+
+  private final Map<Long, Long> heardAt = new LinkedHashMap<>();
+
+  /** By session: the first request waits for the state, and the others for the first. */
+  private final Map<Long, Deque<Asked>> waiting = new LinkedHashMap<>();
+
+  private long checkAt;
+
+  /** A new leader gives each session its full time. */
+  SessionCommands(AppliedLog applied, RecordGroups log, long timeoutNanos) {
+    this.applied = applied;
+    this.log = log;
+    this.timeoutNanos = timeoutNanos;
+    this.sessions = new HashMap<>(applied.runtime.sessions);
+    applied.runtime.sessions.keySet().forEach(id -> heardAt.put(id, applied.now()));
+  }
+
+  void on(SessionRequest request, Consumer<SessionResponse> answer) {
+    if (request.kind() == SessionRequest.Kind.OPEN) {
+      answer.accept(open(request.secret()));
+      return;
+    }
+    Asked asked = new Asked(request, answer);
+    Deque<Asked> before = waiting.get(request.session());
+    if (before == null) {
+      if (!serve(asked)) {
+        waiting.put(request.session(), new ArrayDeque<>(List.of(asked)));
+      }
+    } else if (before.size() < MAX_WAITING_REQUESTS) {
+      before.add(asked);
+    } else {
+      answer.accept(retry("the session's earlier commands wait for their state to load"));
+    }
+  }
+
+  private SessionResponse open(long secret) {
+    if (sessions.size() >= MAX_SESSIONS) {
+      return retry("the partition already has %d sessions".formatted(MAX_SESSIONS));
+    }
+    long id = log.nextOffset();
+    write(null, id, Session.Replies.of(id, secret, 0, 0, List.of()));
+    heardAt.put(id, applied.now());
+    return SessionResponse.of(id, List.of());
+  }
+
+  /** Continues the requests that wait. */
+  void resume() {
+    for (Iterator<Deque<Asked>> all = waiting.values().iterator(); all.hasNext(); ) {
+      Deque<Asked> queue = all.next();
+      while (!queue.isEmpty() && serve(queue.peek())) {
+        queue.remove();
+      }
+      if (queue.isEmpty()) {
+        all.remove();
+      }
+    }
+  }
+
+  /** Returns false if the request must wait. */
+  private boolean serve(Asked asked) {
+    SessionRequest request = asked.request;
+    Session session = sessions.get(request.session());
+    SessionResponse refusal = refusal(request, session);
+    if (refusal != null) {
+      asked.answer.accept(refusal);
+      return true;
+    }
+    heardAt.put(session.id(), applied.now());
+    List<ByteBuffer> commands = asked.commands;
+    long acknowledged = Math.max(session.acknowledged(), request.position());
+    boolean isFirstTurn = asked.replies == null;
+    if (isFirstTurn) {
+      asked.replies = session.replies(request.first(), request.first() + commands.size());
+    }
+    List<ByteBuffer> replies = asked.replies;
+    while (replies.size() < commands.size() && session.bytesFrom(acknowledged) < MAX_KEPT_BYTES) {
+      List<ByteBuffer> rest = commands.subList(replies.size(), commands.size());
+      List<ByteBuffer> fresh = runGroup(rest);
+      if (fresh.isEmpty()) {
+        if (isFirstTurn) {
+          rest.forEach(command -> applied.state.prefetch(command.duplicate()));
+        }
+        return false;
+      }
+      long first = request.first() + replies.size();
+      session =
+          write(
+              session,
+              session.id(),
+              Session.Replies.of(log.nextOffset(), session.secret(), acknowledged, first, fresh));
+      replies.addAll(fresh);
+    }
+    asked.answer.accept(
+        SessionResponse.of(log.nextOffset(), Parts.fitting(replies, applied.maxBytes())));
+    return true;
+  }
+
+  private SessionResponse refusal(SessionRequest request, Session session) {
+    if (session == null && request.session() >= log.nextOffset()) {
+      return SessionResponse.failed(ErrorCode.NOT_COORDINATOR, "a later leader has this session");
+    } else if (session == null || session.secret() != request.secret()) {
+      return SessionResponse.failed(
+          ErrorCode.SESSION_ENDED,
+          "the session has ended, because its leader heard nothing from it for %d s"
+              .formatted(timeoutNanos / 1_000_000_000));
+    } else if (request.first() < Math.max(session.acknowledged(), request.position())
+        || request.first() > Math.max(session.next(), request.position())
+        || request.first() > Long.MAX_VALUE / 2) {
+      return retry(
+          "command %d is out of order; expected %d".formatted(request.first(), session.next()));
+    }
+    return log.isBusy() ? retry("too many commands are not committed yet") : null;
+  }
+
+  private static SessionResponse retry(String reason) {
+    return SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason);
+  }
+
+  /** Stops early enough that the largest possible command still fits into the batch. */
+  private List<ByteBuffer> runGroup(List<ByteBuffer> commands) {
+    log.endGroup();
+    int room = applied.maxBytes() / 12;
+    List<ByteBuffer> replies = new ArrayList<>(commands.size());
+    for (int i = 0; i < commands.size() && log.openBytes() < room; i++) {
+      ByteBuffer reply = applied.state.command(commands.get(i).duplicate());
+      if (reply == null) {
+        break;
+      }
+      replies.add(reply);
+      room -= Parts.bytesOf(reply);
+    }
+    return replies;
+  }
+
+  private Session write(Session before, long id, Session.Replies added) {
+    Session session = Session.after(before, id, added);
+    sessions.put(id, session);
+    List<Header> headers = List.of(KeepFrom.header(session.keepFrom()));
+    log.append(RuntimeRecords.sessionKey(id), added.value(), headers, session);
+    log.endGroup();
+    return session;
+  }
+
+  /** Ends the silent sessions, each by a record. */
+  void timePassed() {
+    if (applied.now() < checkAt) {
+      return;
+    }
+    checkAt = applied.now() + timeoutNanos / EXPIRY_CHECKS;
+    for (long id : List.copyOf(heardAt.keySet())) {
+      if (applied.now() - heardAt.get(id) >= timeoutNanos) {
+        heardAt.remove(id);
+        sessions.remove(id);
+        log.append(RuntimeRecords.sessionKey(id), null, List.of(), null);
+        log.endGroup();
+      }
+    }
+  }
+}

@@ -1,0 +1,279 @@
+package io.tidemark.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.coordinator.CoordinatorCalls;
+import io.tidemark.coordinator.CoordinatorCore;
+import io.tidemark.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs a {@link ReplicatedState} on one replica of a partition, as a pure core. It follows the
+ * replica's log, leads when the replica does, and answers reads in both roles. The rules are M1 to
+ * M11 in docs/internals/protocol.md.
+ */
+public final class Standby implements CoordinatorCore {
+  private static final int LEADER_TICK_MS = 50;
+  private static final int FOLLOWER_TICK_MS = 250;
+
+  /** After a second without requests and records, so that idle partitions cost little. */
+  private static final int IDLE_TICK_MS = 1_000;
+
+  private static final long REPEAT_LIMIT_NANOS = 10_000_000_000L;
+
+  /** For a moment after a new epoch, because the replica may learn of it later than this core. */
+  private static final int FAST_TICK_MS = 10;
+
+  private static final long SECOND = 1_000_000_000;
+
+  /**
+   * @param self the broker's ID
+   * @param state creates an empty state
+   * @param status gets the status at each tick
+   * @param sessionTimeoutNanos a session ends after this time without a request
+   * @param diskFull see {@link StateHost#diskFull}
+   */
+  public record Setup(
+      int self,
+      PartitionId partition,
+      Function<StateHost, ReplicatedState> state,
+      Consumer<StandbyStatus> status,
+      long sessionTimeoutNanos,
+      Supplier<String> diskFull) {
+    /** For a disk that is never full. */
+    public Setup(
+        int self,
+        PartitionId partition,
+        Function<StateHost, ReplicatedState> state,
+        Consumer<StandbyStatus> status,
+        long sessionTimeoutNanos) {
+      this(self, partition, state, status, sessionTimeoutNanos, () -> null);
+    }
+  }
+
+  private final Setup setup;
+  private final CoordinatorCalls calls;
+
+  /** Null until the metadata has the partition; so are the next two. */
+  private PartitionState partition;
+
+  private AppliedLog log;
+  private StandbyReads reads;
+
+  /** Null unless the metadata makes this broker the leader. */
+  private StandbyLeader leader;
+
+  /** After an unclean election, the log may have records that the new leader lacks. */
+  private boolean mayDiverge;
+
+  private long fastUntil;
+  private long busyUntil;
+  private long nextSecond;
+  private long limitAgainAt;
+  private long compactionLimit;
+
+  /**
+   * @param firstRequestId higher than all earlier request IDs of this actor
+   */
+  public Standby(Setup setup, long firstRequestId) {
+    this.setup = setup;
+    this.calls = new CoordinatorCalls(setup.self(), List.of(), firstRequestId);
+  }
+
+  @Override
+  public Standby at(long now, long wallClockMs) {
+    calls.now = now;
+    calls.wallClockMs = wallClockMs;
+    return this;
+  }
+
+  /** Ignores older metadata, and metadata without the partition. Stop the core when it is gone. */
+  @Override
+  public List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image) {
+    PartitionState newer = image.partition(setup.partition());
+    if (newer == null || image.nextOffset() < calls.image.nextOffset()) {
+      return List.of();
+    }
+    boolean isNewEpoch = partition == null || newer.leaderEpoch() != partition.leaderEpoch();
+    boolean isUnclean = newer.uncleanEpoch() > (partition == null ? 0 : partition.uncleanEpoch());
+    // Its replica may have restarted, which changes the partition's state.
+    limitAgainAt = newer.equals(partition) ? limitAgainAt : calls.now + SECOND;
+    calls.image = image;
+    partition = newer;
+    if (log == null) {
+      load(false);
+    }
+    if (isNewEpoch) {
+      fastUntil = calls.now + SECOND;
+      stopLeading();
+    }
+    mayDiverge = (mayDiverge || isUnclean) && !newer.isr().contains(setup.self());
+    calls.failLostCalls();
+    log.imageChanged();
+    return advance(true);
+  }
+
+  private void load(boolean isReload) {
+    log = new AppliedLog(setup.partition(), calls, setup.state(), setup.diskFull(), isReload);
+    reads = new StandbyReads(log, calls);
+  }
+
+  private void stopLeading() {
+    if (leader != null) {
+      leader.stop();
+      leader = null;
+    }
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> asked(Request<?> asked, Consumer<Response> answer) {
+    SessionRequest request = (SessionRequest) asked;
+    busyUntil = calls.now + SECOND;
+    String problem = problemOf(request);
+    Kind kind = request.kind();
+    if (problem != null) {
+      answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
+    } else if (log != null
+        && (kind == Kind.READ || kind == Kind.READ_LOCAL || kind == Kind.WATCH)) {
+      reads.asked(request, answer::accept);
+    } else if (leader != null) {
+      leader.asked(request, answer::accept);
+    } else {
+      String reason = "broker %d does not lead this partition".formatted(setup.self());
+      answer.accept(SessionResponse.failed(ErrorCode.NOT_COORDINATOR, reason));
+    }
+    return advance(false);
+  }
+
+  private static String problemOf(SessionRequest request) {
+    try {
+      Parts.split(request.calls());
+      return request.position() < 0 ? "the position is negative" : null;
+    } catch (IllegalArgumentException e) {
+      return e.getMessage();
+    }
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> answered(long requestId, Response response) {
+    long before = log.applied();
+    calls.answered(requestId, response);
+    busyUntil = log.applied() == before ? busyUntil : calls.now + SECOND;
+    return advance(false);
+  }
+
+  @Override
+  public List<CoordinatorRuntimeEffect> timePassed() {
+    if (log == null) {
+      return List.of();
+    }
+    calls.failLostCalls();
+    if (leader != null) {
+      leader.timePassed(partition.replicas());
+    }
+    log.state.timePassed();
+    reads.timePassed();
+    long limit = log.state.compactionLimit(log.applied());
+    // Also repeated, because a replica forgets it when it restarts.
+    if (limit != compactionLimit || calls.now >= limitAgainAt) {
+      limitAgainAt = calls.now + REPEAT_LIMIT_NANOS;
+      compactionLimit = limit;
+      calls.limitCompaction(setup.partition(), limit);
+    }
+    if (calls.now >= nextSecond) {
+      nextSecond = calls.now + SECOND;
+      reportVersion();
+    }
+    setup.status().accept(status());
+    return advance(true);
+  }
+
+  private void reportVersion() {
+    int own = log.state.version();
+    if (own > log.runtime.version && partition.leader() != setup.self()) {
+      calls.ask(
+          new SessionRequest(setup.partition(), Kind.VERSION, setup.self(), 0, own, 0, Parts.NONE),
+          answer -> {});
+    }
+  }
+
+  private StandbyStatus status() {
+    return new StandbyStatus(
+        calls.image.topicsById().get(setup.partition().topicId()).name(),
+        setup.partition(),
+        leader != null && leader.isActive(),
+        log.isCaughtUp() && log.state.isHealthy(),
+        log.applied(),
+        log.runtime.sessions.size(),
+        calls.wallClockMs,
+        log.state.status());
+  }
+
+  /**
+   * Ends the handling of an input.
+   *
+   * @param mayLead false keeps a leader that fails at once from starting again at once
+   */
+  private List<CoordinatorRuntimeEffect> advance(boolean mayLead) {
+    if (log == null) {
+      return calls.takeEffects();
+    }
+    if (log.reloadReason() != null) {
+      if (log.applied() > 0) {
+        log.warn("loads again from the start of its log, because " + log.reloadReason());
+      }
+      stopLeading();
+      reads.stop();
+      load(true);
+    }
+    if (leader == null && mayLead && partition.leader() == setup.self()) {
+      leader = new StandbyLeader(partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos());
+    }
+    reads.advance();
+    if (leader != null) {
+      leader.advance();
+      leader = leader.isStopped() ? null : leader;
+    }
+    if (!mayDiverge) {
+      log.follow();
+    }
+    return calls.takeEffects();
+  }
+
+  @Override
+  public int tickMs() {
+    if (calls.now < fastUntil && (leader == null || !leader.isActive())) {
+      return FAST_TICK_MS;
+    }
+    boolean leads = partition != null && partition.leader() == setup.self();
+    boolean isIdle =
+        log != null
+            && calls.now >= busyUntil
+            && log.isCaughtUp()
+            && (!leads || leader != null && leader.isIdle())
+            && !log.state.isDueSoon();
+    if (isIdle) {
+      return IDLE_TICK_MS;
+    }
+    return leads ? LEADER_TICK_MS : FOLLOWER_TICK_MS;
+  }
+
+  @Override
+  public void stop() {
+    if (log != null) {
+      stopLeading();
+      reads.stop();
+    }
+  }
+}

@@ -1,0 +1,262 @@
+package io.tidemark.standby;
+
+import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.Coordinator;
+import io.tidemark.coordinator.CoordinatorCalls;
+import io.tidemark.coordinator.CoordinatorEffect;
+import io.tidemark.coordinator.CoordinatorSettings;
+import io.tidemark.coordinator.StateMachine;
+import io.tidemark.coordinator.TopicPartitions;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.standby.RecordGroups.Entry;
+import io.tidemark.standby.RecordGroups.Group;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Leads a replicated state during one epoch. Its {@link Coordinator} writes the marker, batches the
+ * records, and holds back answers until they are committed. It loads nothing, because the replica
+ * has followed the log (M1). Each append is one batch.
+ */
+final class StandbyLeader {
+  private static final int MAX_PENDING_REPLIES = 10_000;
+  private static final int RETRY_BACKOFF_MS = 5;
+
+  /** After this time, the replica may have restarted with older code. */
+  private static final long REPORT_VALID_NANOS = 3_000_000_000L;
+
+  private record Reported(int version, long at) {}
+
+  private final AppliedLog applied;
+  private final CoordinatorCalls calls;
+  private final long sessionTimeoutNanos;
+  private final Coordinator<SessionRequest, SessionResponse, Group> core;
+  private final Map<Long, Consumer<SessionResponse>> asks = new HashMap<>();
+  private final Map<Integer, Reported> versions = new HashMap<>();
+  private RecordGroups log;
+
+  /** Null until all records up to the marker are applied. */
+  private SessionCommands sessions;
+
+  private long marker = -1;
+  private long nextToken;
+  private int writtenVersion;
+  private boolean stopped;
+
+  StandbyLeader(int epoch, AppliedLog applied, CoordinatorCalls calls, long sessionTimeoutNanos) {
+    this.applied = applied;
+    this.calls = calls;
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
+    CoordinatorSettings settings =
+        new CoordinatorSettings(
+            MAX_PENDING_REPLIES, applied.maxBytes() / 6, Long.MAX_VALUE, RETRY_BACKOFF_MS);
+    this.core =
+        new Coordinator<>(
+            epoch,
+            settings,
+            records -> {
+              log = new RecordGroups(epoch, records, applied.runtime, () -> calls.wallClockMs);
+              return new Requests();
+            });
+    perform(core.start());
+  }
+
+  int epoch() {
+    return core.epoch();
+  }
+
+  boolean isActive() {
+    return sessions != null && !stopped;
+  }
+
+  /** Returns whether it leads, and no answer or record waits. */
+  boolean isIdle() {
+    return isActive() && asks.isEmpty() && log.nextOffset() == applied.applied();
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  void asked(SessionRequest request, Consumer<SessionResponse> answer) {
+    if (request.kind() == SessionRequest.Kind.VERSION) {
+      versions.put((int) request.session(), new Reported((int) request.first(), calls.now));
+      answer.accept(SessionResponse.of(0, List.of()));
+      return;
+    }
+    long token = nextToken++;
+    asks.put(token, answer);
+    perform(core.on(token, request, calls.now));
+  }
+
+  /** Ends the handling of an input: appends what the state has added during it. */
+  void advance() {
+    if (sessions == null && marker >= 0 && applied.applied() > marker + 1) {
+      // The records behind the marker are those of a later leader.
+      stop();
+    } else if (sessions == null && marker >= 0 && applied.applied() > marker) {
+      if (applied.isComplete() && !stopped) {
+        perform(core.read(List.of(), marker + 1, calls.now));
+      }
+    }
+    if (isActive()) {
+      if (applied.takeWakeUp()) {
+        sessions.resume();
+      }
+      log.endGroup();
+    }
+    if (!stopped) {
+      perform(core.timePassed(calls.now, calls.wallClockMs));
+    }
+  }
+
+  void timePassed(List<Integer> replicas) {
+    if (!isActive()) {
+      return;
+    }
+    log.endGroup();
+    sessions.timePassed();
+    sessions.resume();
+    int lowest = applied.state.version();
+    for (int replica : replicas) {
+      Reported reported = versions.get(replica);
+      if (replica != calls.self) {
+        boolean isValid = reported != null && calls.now - reported.at() < REPORT_VALID_NANOS;
+        lowest = Math.min(lowest, isValid ? reported.version() : 0);
+      }
+    }
+    if (lowest > Math.max(writtenVersion, log.version())) {
+      writtenVersion = lowest;
+      ByteBuffer value = ByteBuffer.allocate(Integer.BYTES).putInt(0, lowest);
+      log.append(RuntimeRecords.VERSION_KEY, value, List.of(), null);
+    }
+  }
+
+  /** Drops all that is not committed (M2). The replica follows its log again. */
+  void stop() {
+    if (isActive()) {
+      applied.state.stepDown();
+      applied.setLeading(false);
+    }
+    stopped = true;
+    perform(core.stop());
+  }
+
+  private void perform(List<CoordinatorEffect<SessionResponse, Group>> effects) {
+    for (CoordinatorEffect<SessionResponse, Group> effect : effects) {
+      if (effect instanceof CoordinatorEffect.Append<SessionResponse, Group> append) {
+        append(append.records());
+      } else if (effect instanceof CoordinatorEffect.Reply<SessionResponse, Group> reply) {
+        asks.remove(reply.token()).accept(reply.response());
+      } else if (!(effect instanceof CoordinatorEffect.Read)) {
+        throw new IllegalArgumentException("unexpected effect " + effect);
+      }
+    }
+  }
+
+  private void append(List<Group> groups) {
+    int bytes = RecordBatch.HEADER_BYTES;
+    for (Group group : groups) {
+      bytes += group.estimatedBytes();
+    }
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, bytes);
+    for (Group group : groups) {
+      for (Entry entry : group.entries()) {
+        Record it = entry.record();
+        batch.append(it.timestamp(), it.key(), it.value(), it.headers());
+      }
+    }
+    calls.askLog(
+        new ProduceRequest(applied.partition(), epoch(), Acks.ALL, batch.build(0, -1)),
+        response -> produced(groups, response));
+  }
+
+  private void produced(List<Group> groups, ProduceResponse response) {
+    ErrorCode error = response.error();
+    if (stopped) {
+      return;
+    }
+    if (error == ErrorCode.NONE && core.isStarting()) {
+      marker = response.baseOffset();
+      applied.retryNow();
+      perform(core.appended(marker));
+    } else if (error == ErrorCode.NOT_ENOUGH_REPLICAS || core.isStarting()) {
+      // Either nothing was written, or a second marker does no harm.
+      core.appendRefused(calls.now);
+    } else if (error == ErrorCode.NONE && response.baseOffset() == applied.applied()) {
+      for (Group group : groups) {
+        log.committed(group);
+        group.entries().forEach(it -> applied.apply(it.record(), it.attachment()));
+      }
+      applied.state.afterApply();
+      log.endGroup();
+      perform(core.appended(response.baseOffset()));
+    } else {
+      if (!error.isRetriable()) {
+        applied.warn(
+            "its append for offset %d ended with %s; it reads the result from its log, and goes on"
+                .formatted(applied.applied(), response));
+      }
+      stop();
+    }
+  }
+
+  /** The coordinator's view of the state. The cleaner keeps the log short, so it has no keys. */
+  private final class Requests implements StateMachine<SessionRequest, SessionResponse, Group> {
+    @Override
+    public Group started() {
+      return log.marker();
+    }
+
+    @Override
+    public void lead(long firstOffset, long now) {
+      log.startAt(firstOffset + 1);
+      sessions = new SessionCommands(applied, log, sessionTimeoutNanos);
+      applied.setLeading(true);
+      applied.state.lead(log);
+    }
+
+    @Override
+    public void on(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+      sessions.on(request, answer);
+    }
+
+    @Override
+    public SessionResponse refused(ErrorCode error, String reason) {
+      return SessionResponse.failed(error, reason);
+    }
+
+    @Override
+    public void load(Group record) {
+      throw new IllegalStateException("a standby has applied all records before it leads");
+    }
+
+    @Override
+    public void topicsChanged(Map<String, TopicPartitions> topics) {}
+
+    @Override
+    public void timePassed(long now, long wallClockMs) {}
+
+    @Override
+    public Collection<String> keys() {
+      return List.of();
+    }
+
+    @Override
+    public List<Group> stateOf(String key) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,199 @@
+package io.tidemark.standby;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.CoordinatorCalls;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The reads of one replica (M8, M9). A linearizable read asks the leader for its latest offset,
+ * waits until this replica has applied that, and reads the committed state.
+ *
+ * <p>Invariant: a read uses only a round that began after the read arrived.
+ */
+final class StandbyReads {
+  private static final int MAX_OPEN = 20_000;
+  private static final long MAX_OPEN_BYTES = 64 << 20;
+  private static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+  private static final class Read {
+    private final SessionRequest request;
+    private final List<ByteBuffer> queries;
+    private final Consumer<SessionResponse> answer;
+    private final long arrivedAt;
+    private long offset;
+
+    /** Not null while it waits for a change. */
+    private Runnable endWatch;
+
+    private ByteBuffer[] answers;
+    private int answered;
+    private long answerBytes;
+
+    Read(SessionRequest request, Consumer<SessionResponse> answer, long now) {
+      this.request = request;
+      this.queries = Parts.split(request.calls());
+      this.answer = answer;
+      this.arrivedAt = now;
+      this.offset = request.position();
+    }
+  }
+
+  private final AppliedLog log;
+  private final CoordinatorCalls calls;
+  private final Set<Read> open = new LinkedHashSet<>();
+  private final Queue<Read> behind = new PriorityQueue<>(Comparator.comparingLong(it -> it.offset));
+  private final Queue<Read> changed = new ArrayDeque<>();
+  private List<Read> unconfirmed = new ArrayList<>();
+  private boolean confirming;
+  private long openBytes;
+
+  StandbyReads(AppliedLog log, CoordinatorCalls calls) {
+    this.log = log;
+    this.calls = calls;
+  }
+
+  void asked(SessionRequest request, Consumer<SessionResponse> answer) {
+    if (!log.isCaughtUp()) {
+      String reason = "broker %d is still loading this partition".formatted(calls.self);
+      answer.accept(SessionResponse.failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason));
+    } else if (open.size() >= MAX_OPEN || openBytes >= MAX_OPEN_BYTES) {
+      String reason = "%d reads already wait on broker %d".formatted(open.size(), calls.self);
+      answer.accept(SessionResponse.failed(ErrorCode.REQUEST_TIMED_OUT, reason));
+    } else {
+      Read read = new Read(request, answer, calls.now);
+      open.add(read);
+      openBytes += request.calls().remaining();
+      (request.kind() == Kind.READ_LOCAL ? behind : unconfirmed).add(read);
+    }
+  }
+
+  /** Ends the handling of an input. */
+  void advance() {
+    if (!confirming && !unconfirmed.isEmpty()) {
+      List<Read> round = unconfirmed;
+      unconfirmed = new ArrayList<>();
+      confirming = true;
+      calls.ask(
+          new ListOffsetsRequest(log.partition(), -1, ListOffsetsRequest.Position.LATEST, -1),
+          response -> confirmed(round, response));
+    }
+    while (log.isComplete() && !behind.isEmpty() && behind.peek().offset <= log.applied()) {
+      begin(behind.remove());
+    }
+    while (log.isComplete() && !changed.isEmpty()) {
+      query(changed.remove());
+    }
+  }
+
+  private void confirmed(List<Read> round, ListOffsetsResponse response) {
+    confirming = false;
+    for (Read read : round) {
+      if (response.error() == ErrorCode.NONE) {
+        read.offset = Math.max(read.offset, response.offset());
+        behind.add(read);
+      } else {
+        fail(read, ErrorCode.OFFSET_NOT_AVAILABLE, "no leader has confirmed the read");
+      }
+    }
+  }
+
+  private void begin(Read read) {
+    long position = read.request.position();
+    if (read.request.kind() != Kind.WATCH || position == 0 || read.queries.size() != 1) {
+      query(read);
+    } else if (open.contains(read)) {
+      read.endWatch =
+          log.state.watch(read.queries.get(0).duplicate(), position, () -> changed.add(read));
+    }
+  }
+
+  private void query(Read read) {
+    if (read.answers != null || !open.contains(read)) {
+      return;
+    }
+    read.answers = new ByteBuffer[read.queries.size()];
+    if (read.queries.isEmpty()) {
+      finish(read, SessionResponse.of(log.applied(), List.of()));
+    }
+    for (int i = 0; i < read.queries.size(); i++) {
+      int index = i;
+      if (read.answerBytes > log.maxBytes() && i > 0) {
+        answered(read, index, null);
+      } else {
+        log.state.query(read.queries.get(i).duplicate(), it -> answered(read, index, it));
+      }
+    }
+  }
+
+  /** Keeps only about as many answers as one response takes. The client asks again for the rest. */
+  private void answered(Read read, int index, ByteBuffer answer) {
+    if (answer != null && (index == 0 || read.answerBytes <= log.maxBytes())) {
+      read.answers[index] = answer;
+      read.answerBytes += answer.remaining();
+    }
+    if (++read.answered < read.answers.length) {
+      return;
+    }
+    List<ByteBuffer> first = Arrays.stream(read.answers).takeWhile(Objects::nonNull).toList();
+    if (first.isEmpty() || !log.isComplete()) {
+      String reason = "broker %d cannot serve this state now".formatted(calls.self);
+      fail(read, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, reason);
+    } else {
+      finish(read, SessionResponse.of(log.applied(), Parts.fitting(first, log.maxBytes())));
+    }
+  }
+
+  void timePassed() {
+    List<Read> late =
+        open.stream()
+            .takeWhile(it -> calls.now - it.arrivedAt >= SessionRequest.WATCH_NANOS)
+            .toList();
+    for (Read read : late) {
+      if (calls.now - read.arrivedAt >= TIMEOUT_NANOS) {
+        fail(read, ErrorCode.REQUEST_TIMED_OUT, "broker %d is behind".formatted(calls.self));
+      } else if (read.endWatch != null) {
+        changed.add(read);
+      }
+    }
+    if (!late.isEmpty()) {
+      unconfirmed.retainAll(open);
+      behind.retainAll(open);
+      changed.retainAll(open);
+    }
+  }
+
+  void stop() {
+    List.copyOf(open).forEach(it -> fail(it, ErrorCode.NOT_COORDINATOR, "the replica has stopped"));
+  }
+
+  private void fail(Read read, ErrorCode error, String reason) {
+    finish(read, SessionResponse.failed(error, reason));
+  }
+
+  private void finish(Read read, SessionResponse response) {
+    if (open.remove(read)) {
+      openBytes -= read.request.calls().remaining();
+      if (read.endWatch != null) {
+        read.endWatch.run();
+      }
+      read.answer.accept(response);
+    }
+  }
+}

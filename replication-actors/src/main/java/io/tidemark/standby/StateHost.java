@@ -1,0 +1,65 @@
+package io.tidemark.standby;
+
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** What the runtime offers to a {@code ReplicatedState} on each replica. */
+public interface StateHost {
+  PartitionId partition();
+
+  /** Monotonic time in nanoseconds. */
+  long now();
+
+  /** All records below this offset are applied. */
+  long applied();
+
+  /** Returns whether the state is complete, and close to the end of the committed log. */
+  boolean isCaughtUp();
+
+  /**
+   * The limit for a query's answer, and for a command's records and reply together. Count a record
+   * with {@code RecordBatchBuilder.bytesOfOne}.
+   */
+  int maxBytes();
+
+  /**
+   * Asks this replica, for example for older records.
+   *
+   * @param answer gets exactly one answer on the state's thread, unless the state was replaced
+   */
+  <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer);
+
+  /**
+   * Runs work on another thread, where it may block.
+   *
+   * @param work must not throw, or touch the mutable state
+   * @param then gets the result on the state's thread, unless the state was replaced
+   */
+  <T> void offload(Supplier<T> work, Consumer<T> then);
+
+  /**
+   * The runtime's own state at {@link #applied}: offset, sessions and version. Store it with a
+   * checkpoint, and return it from {@code restored}. Call it only when caught up, and not in {@code
+   * apply}.
+   */
+  ByteBuffer checkpoint();
+
+  /**
+   * Returns whether this state replaces one that did not fit the log (J7, M11). It must then ignore
+   * its checkpoint.
+   */
+  boolean isReload();
+
+  /**
+   * Says why this node's disk takes no more data; null while it does. The runtime still writes, so
+   * refuse the commands that do not free space.
+   */
+  String diskFull();
+
+  /** Logs a warning for the operator. The runtime adds the partition and the broker. */
+  void warn(String message);
+}

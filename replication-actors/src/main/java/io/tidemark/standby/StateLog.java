@@ -1,0 +1,38 @@
+package io.tidemark.standby;
+
+import io.tidemark.common.Header;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The log of a leading {@code ReplicatedState}. Records form groups, and a group is in one batch:
+ * it is committed as a whole or not at all. The runtime ends a group between two commands, and
+ * after each other call to the state.
+ */
+public interface StateLog {
+  /** The offset that the next record gets. The leader stops if the log disagrees (J5). */
+  long nextOffset();
+
+  /**
+   * Appends a record. It replaces all older ones of its key, unless it has a {@code KeepFrom}
+   * header. Do not change the buffers afterwards.
+   *
+   * @param key not empty. Keys that begin with the bytes 0, 0 belong to the runtime
+   * @param value null for a tombstone
+   * @param attachment comes back with the committed record, so that the leader need not decode it
+   * @return its offset
+   */
+  long append(ByteBuffer key, ByteBuffer value, List<Header> headers, Object attachment);
+
+  /** Ends the group, which may have {@code StateHost.maxBytes}. Never call it within a command. */
+  void endGroup();
+
+  /** Returns whether so much is uncommitted that work in the background should wait. */
+  boolean isBusy();
+
+  /** The timestamp of the next record, in ms since the epoch. It never goes back (M13). */
+  long timestamp();
+
+  /** The highest version that all replicas have had. It never falls (M17). */
+  int version();
+}

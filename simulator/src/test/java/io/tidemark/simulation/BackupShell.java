@@ -1,0 +1,155 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.archive.ObjectStoreException;
+import io.tidemark.backup.BackupCore;
+import io.tidemark.backup.BackupPort;
+import io.tidemark.backup.BackupSettings;
+import io.tidemark.catalog.Catalogs;
+import io.tidemark.controller.Decision;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.BackupRequest;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The work on backups of an active controller: does what its core wants, as its actor does. */
+final class BackupShell implements BackupPort {
+
+  private static final BackupSettings SETTINGS = new BackupSettings(true, 300, 1_500, 5_000, 40);
+
+  private final QuorumShell quorum;
+  private final ControllerShell controller;
+  private final Node node;
+  private final Simulation sim;
+  private final BackupCore core;
+  private boolean stopped;
+
+  BackupShell(QuorumShell quorum, ControllerShell controller) {
+    this.quorum = quorum;
+    this.controller = controller;
+    this.node = quorum.node;
+    this.sim = node.sim;
+    this.core = new BackupCore(SETTINGS, this);
+    tick();
+  }
+
+  private void tick() {
+    later(50 * MS, "backup tick", this::tick);
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  ControllerResponse asked(ControllerRequest.RunBackupTask request) {
+    return core.asked(request);
+  }
+
+  private void later(long delay, Object what, Runnable action) {
+    node.after(delay, Kind.LOCAL, what, () -> run(action));
+  }
+
+  private void run(Runnable action) {
+    if (!stopped && quorum.isAlive()) {
+      action.run();
+      core.step();
+    }
+  }
+
+  @Override
+  public MetadataImage image() {
+    return quorum.image();
+  }
+
+  @Override
+  public int voters() {
+    return quorum.core().voters().size();
+  }
+
+  @Override
+  public long nowMs() {
+    return node.clock() / MS;
+  }
+
+  @Override
+  public long wallClockMs() {
+    return sim.now / MS;
+  }
+
+  @Override
+  public void send(int broker, long requestId, ReplicaRequest<?> request) {
+    if (request instanceof BackupRequest it && it.kind() == BackupRequest.Kind.RELEASE) {
+      sim.backups.instant();
+    } else if (request instanceof BackupRequest it
+        && it.kind() == BackupRequest.Kind.HOLD
+        && broker != node.id
+        && !sim.faults.isHealed()
+        && sim.random.happens(0.02)) {
+      replaceUnnoticed(broker);
+      later(20 * MS, "a late hold", () -> ask(broker, requestId, request));
+      return;
+    }
+    ask(broker, requestId, request);
+  }
+
+  /** The broker loses its leaderships during a hold, and learns it only afterwards. */
+  private void replaceUnnoticed(int broker) {
+    sim.network.hold(
+        it ->
+            it instanceof FetchRequest fetch
+                && fetch.replicaId() == broker
+                && fetch.partition().equals(PartitionId.METADATA));
+    sim.scheduler.add(
+        sim.now + 50 * MS, Kind.FAULT, 0, "the metadata arrives", sim.network::release);
+    node.broker().peerDied(broker, image().brokers().get(broker).incarnation());
+  }
+
+  private void ask(int broker, long requestId, ReplicaRequest<?> request) {
+    sim.askReplica(
+        node.id,
+        broker,
+        sim.rules.backupRequest(request),
+        it -> run(() -> core.answered(requestId, sim.rules.backupAnswer(request, it))));
+  }
+
+  @Override
+  public void decide(Decision decision, Consumer<ControllerResponse> answer) {
+    later(
+        1,
+        "a decision for backups",
+        () ->
+            controller.decide(
+                sim.rules.backupDecision(decision), it -> later(1, it, () -> answer.accept(it))));
+  }
+
+  @Override
+  public <T> void offload(
+      Function<Catalogs, T> work, Consumer<T> done, Consumer<RuntimeException> failed) {
+    later(
+        sim.backups.storeDelay(),
+        "the store works for a backup",
+        () -> {
+          try {
+            T result = work.apply(sim.backups.catalogs(true));
+            later(sim.backups.storeDelay(), "the store has answered", () -> done.accept(result));
+          } catch (ObjectStoreException e) {
+            later(sim.backups.storeDelay(), e.getMessage(), () -> failed.accept(e));
+          }
+          sim.backups.checkNewCuts();
+        });
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    if (sim.trace.isLive()) {
+      sim.trace.note(message);
+    }
+  }
+}

@@ -1,0 +1,234 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.archive.MemoryStore;
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Catalogs;
+import io.tidemark.catalog.Cut;
+import io.tidemark.common.Backup;
+import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.BackupTask;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/** Invariant 25 for each cut that is written, and 26 for those that are kept. */
+final class BackupWatch {
+
+  static final List<String> COVERAGE =
+      List.of(
+          "cut-written",
+          "cut-expired",
+          "cluster-restored",
+          "old-producer-fenced",
+          "restored-from-trailer",
+          "restored-from-base");
+
+  /**
+   * What was committed when a controller began to release the leaders.
+   *
+   * @param unclean the partitions that have had an unclean election
+   * @param committed the numbers of the transactions whose producers knew of their commit
+   */
+  record Moment(
+      MetadataImage image,
+      Map<PartitionId, List<SimulatedBatch>> logs,
+      Map<PartitionId, Long> ends,
+      Set<PartitionId> unclean,
+      Set<Integer> committed) {}
+
+  private final Simulation sim;
+  private final Map<Long, List<Moment>> byTime = new HashMap<>();
+  private final Map<Backup, Moment> written = new HashMap<>();
+  private final Map<Backup, Cut> cuts = new HashMap<>();
+  private long lastInstant = -1;
+
+  BackupWatch(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** The store, with its faults or without. */
+  Catalog catalog(boolean faulty) {
+    return new Catalog(
+        !faulty
+            ? sim.archive.store
+            : new MemoryStore(sim.archive.store) {
+              @Override
+              public void put(String name, List<ByteBuffer> content) {
+                sim.archive.mayFail();
+                super.put(name, content);
+                sim.archive.mayFail();
+              }
+
+              @Override
+              public ByteBuffer get(String name, long position, int maxBytes) {
+                sim.archive.mayFail();
+                return super.get(name, position, maxBytes);
+              }
+
+              @Override
+              public void delete(String name) {
+                sim.archive.mayFail();
+                super.delete(name);
+              }
+            });
+  }
+
+  Catalogs catalogs(boolean faulty) {
+    return url -> catalog(faulty);
+  }
+
+  long storeDelay() {
+    return 1
+        + sim.random.below((!sim.faults.isHealed() && sim.random.happens(0.03) ? 500 : 5) * MS);
+  }
+
+  void instant() {
+    if (lastInstant == sim.trace.steps()) {
+      return;
+    }
+    lastInstant = sim.trace.steps();
+    Moment now =
+        new Moment(
+            sim.invariants.image(),
+            new HashMap<>(),
+            new HashMap<>(),
+            new HashSet<>(),
+            sim.transactions.committed());
+    for (PartitionId id : now.image().partitions().keySet()) {
+      PartitionWatch watch = sim.invariants.partition(id);
+      now.logs().put(id, List.copyOf(watch.oracle().committed()));
+      now.ends().put(id, watch.oracle().end());
+      if (watch.wasUnclean()) {
+        now.unclean().add(id);
+      }
+    }
+    byTime.computeIfAbsent(sim.now / MS, time -> new ArrayList<>()).add(now);
+  }
+
+  /** The backups of this cluster that the store has now. */
+  List<Backup> kept() {
+    return catalog(false).list(sim.invariants.image().clusterId());
+  }
+
+  Moment momentOf(Backup backup) {
+    return written.get(backup);
+  }
+
+  void checkNewCuts() {
+    List<Backup> kept = kept();
+    for (Backup backup : kept) {
+      if (!written.containsKey(backup)) {
+        Cut cut = catalog(false).read(backup);
+        // A cut without partitions asks no leader.
+        List<Moment> moments =
+            cut.partitions().isEmpty()
+                ? List.of(new Moment(cut.metadata(), Map.of(), Map.of(), Set.of(), Set.of()))
+                : byTime.getOrDefault(backup.timeMs(), List.of());
+        written.put(
+            backup,
+            moments.stream()
+                .filter(it -> isStateAt(it, cut))
+                .findAny()
+                .orElseThrow(
+                    () ->
+                        new Violation(
+                            "25",
+                            "%s has %s, but committed was %s"
+                                .formatted(
+                                    backup,
+                                    cut.partitions(),
+                                    moments.stream()
+                                        .map(it -> it.ends() + " in " + it.image().partitions())
+                                        .toList()))));
+        sim.coverage.count("cut-written");
+        cuts.put(backup, cut);
+      }
+    }
+    kept.stream()
+        .findFirst()
+        .ifPresent(
+            oldest ->
+                cuts.get(oldest)
+                    .partitions()
+                    .forEach((id, part) -> sim.archive.mayDeleteBelow(id, part.range().start())));
+  }
+
+  private static boolean isStateAt(Moment moment, Cut cut) {
+    return cut.partitions().keySet().equals(moment.ends().keySet())
+        && moment.ends().keySet().stream()
+            .allMatch(
+                id ->
+                    cut.partitions().get(id).range().end() == moment.ends().get(id)
+                        && cut.metadata().partition(id).leaderEpoch()
+                            == moment.image().partition(id).leaderEpoch());
+  }
+
+  /** A healthy cluster completes a backup, and all kept ones have their objects. */
+  void atRest() {
+    MetadataImage image = sim.invariants.image();
+    boolean canComplete =
+        image.partitions().keySet().stream()
+            .allMatch(
+                id ->
+                    image.partition(id).leader() != PartitionState.NO_LEADER
+                        && image.partition(id).isr().size() == image.partition(id).replicas().size()
+                        && sim.node(image.partition(id).leader()).log(id).unreadable().isEmpty()
+                        && sim.node(image.partition(id).leader())
+                            .log(id)
+                            .state()
+                            .transactions()
+                            .open()
+                            .isEmpty());
+    if (canComplete) {
+      await(new BackupTask(BackupTask.Kind.TAKE, ""));
+    }
+    List<String> problems = await(new BackupTask(BackupTask.Kind.VERIFY, "")).check().problems();
+    if (!problems.isEmpty()) {
+      throw new Violation("26", "a backup that is kept cannot be restored: " + problems);
+    }
+    if (written.size() > kept().size()) {
+      sim.coverage.count("cut-expired");
+    }
+  }
+
+  /** Runs the cluster, with its faults, until the task is done. */
+  ControllerResponse.BackupTaskState await(BackupTask task) {
+    ControllerResponse[] last = {null};
+    UUID id = sim.random.uuid();
+    long askAt = 0;
+    long began = sim.now;
+    while (!(last[0] instanceof ControllerResponse.BackupTaskState it && it.done())) {
+      if (sim.now >= askAt) {
+        askAt = sim.now + 100 * MS;
+        // A failed call is not repeated under its ID.
+        id = last[0] instanceof ControllerResponse.Failed ? sim.random.uuid() : id;
+        sim.clients.askController(
+            new ControllerRequest.RunBackupTask(id, task, null), answer -> last[0] = answer);
+      }
+      if (!sim.faults.isHealed() && sim.trace.steps() >= sim.profile.steps) {
+        sim.faults.heal();
+      }
+      if (sim.faults.isHealed()
+          && sim.now > Math.max(began, sim.faults.healedAt()) + Simulation.TIMEOUT) {
+        throw new Violation(
+            "15",
+            "%s never ends: %s in %s"
+                .formatted(task.kind(), last[0], sim.invariants.image().partitions()));
+      }
+      sim.faults.due(sim.trace.steps());
+      sim.step();
+    }
+    return it;
+  }
+}

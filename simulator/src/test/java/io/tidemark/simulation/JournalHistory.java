@@ -1,0 +1,161 @@
+package io.tidemark.simulation;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.journal.JournalRecord;
+import io.tidemark.cluster.journal.JournalRecord.SnapshotPart;
+import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.journal.Payload;
+import io.tidemark.cluster.journal.StoredEvent;
+import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.stream.Head;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What the committed log of a partition says about each stream. It follows no link and no
+ * keep-from, and it checks that each number is stored once (invariant 60).
+ */
+final class JournalHistory {
+  /**
+   * A stream after one of its records.
+   *
+   * @param from offset of that record
+   * @param items its undeleted events or snapshots by sequence number, or its state
+   */
+  record Version(long from, Head head, SortedMap<Long, String> items) {}
+
+  private static final Version NONE = new Version(-1, Head.NONE, new TreeMap<>());
+
+  private final LogOracle oracle;
+  private final Map<String, List<Version>> versions = new HashMap<>();
+  private final Map<String, String> unfinishedSnapshots = new HashMap<>();
+  private final Map<String, Long> offsetsByText = new HashMap<>();
+  private final NavigableSet<Long> writes = new TreeSet<>();
+  private int batches;
+  private long end;
+
+  JournalHistory(LogOracle oracle) {
+    this.oracle = oracle;
+  }
+
+  JournalHistory update() {
+    for (; batches < oracle.committed().size(); batches++) {
+      RecordBatch batch = oracle.committed().get(batches).batch();
+      batch.records().forEach(this::apply);
+      end = batch.nextOffset();
+    }
+    return this;
+  }
+
+  long end() {
+    return end;
+  }
+
+  /** Null if no committed event, snapshot or state has this text. */
+  Long offsetOf(String text) {
+    return offsetsByText.get(text);
+  }
+
+  /** The offsets of the atomic writes in a range. */
+  SortedSet<Long> writesIn(long from, long until) {
+    return writes.subSet(Math.min(from, until), until);
+  }
+
+  Version last(StreamId id) {
+    List<Version> all = versions.getOrDefault(id.key(), List.of(NONE));
+    return all.get(all.size() - 1);
+  }
+
+  /** The version when the log ended at an offset, and all later ones. */
+  List<Version> since(StreamId id, long offset) {
+    List<Version> all = versions.getOrDefault(id.key(), List.of(NONE));
+    int first = all.size() - 1;
+    while (all.get(first).from() >= offset && first > 0) {
+      first--;
+    }
+    return all.subList(first, all.size());
+  }
+
+  private void apply(Record record) {
+    StreamId id = StreamId.parse(record.key());
+    if (id == null) {
+      return;
+    }
+    Version before = last(id);
+    SortedMap<Long, String> items = new TreeMap<>();
+    Head head = Head.NONE;
+    if (record.value() != null) {
+      items.putAll(before.items());
+      head = new Head(apply(id, record, before.head().number(), items), record.offset());
+    }
+    versions
+        .computeIfAbsent(id.key(), key -> new ArrayList<>(List.of(NONE)))
+        .add(new Version(record.offset(), head, items));
+  }
+
+  /** Returns the new highest number. */
+  private long apply(StreamId id, Record record, long highest, SortedMap<Long, String> items) {
+    JournalRecord value = JournalRecord.decode(record.value());
+    if (value instanceof JournalRecord.Events write) {
+      long number = highest;
+      writes.add(record.offset());
+      for (StoredEvent event : write.events()) {
+        store(id, record, ++number, event.sequenceNr(), textOf(event.payload()), items);
+      }
+      return number;
+    } else if (value instanceof JournalRecord.EventsDeleted deleted) {
+      items.headMap(deleted.toSequenceNr() + 1).clear();
+    } else if (value instanceof JournalRecord.State state) {
+      items.clear();
+      String text = state.value().map(JournalHistory::textOf).orElse("");
+      store(id, record, highest + 1, state.revision(), text, items);
+      return state.revision();
+    } else if (value instanceof SnapshotRange range) {
+      items.subMap(range.minSequenceNr(), range.maxSequenceNr() + 1).clear();
+    } else if (value instanceof SnapshotPart part) {
+      String bytes = ISO_8859_1.decode(part.bytes()).toString();
+      String all =
+          unfinishedSnapshots.merge(
+              id.key(), bytes, (old, more) -> part.index() == 0 ? more : old + more);
+      if (part.index() + 1 == part.count()) {
+        String text = all.substring(all.indexOf('<'), all.indexOf('>') + 1);
+        store(id, record, part.sequenceNr(), part.sequenceNr(), text, items);
+        return Math.max(highest, part.sequenceNr());
+      }
+    } else {
+      throw new IllegalArgumentException("unknown record " + value);
+    }
+    return highest;
+  }
+
+  private void store(
+      StreamId id,
+      Record record,
+      long expected,
+      long number,
+      String text,
+      Map<Long, String> items) {
+    if (number != expected || !text.isEmpty() && offsetsByText.put(text, record.offset()) != null) {
+      throw new Violation(
+          "60",
+          "%s has '%s' as number %d at offset %d: it is repeated, or %d was next"
+              .formatted(id.key(), text, number, record.offset(), expected));
+    }
+    items.put(number, text);
+  }
+
+  static String textOf(Payload payload) {
+    return UTF_8.decode(payload.bytes().duplicate()).toString().strip();
+  }
+}

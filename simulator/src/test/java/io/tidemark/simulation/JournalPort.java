@@ -1,0 +1,179 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.core.SessionCore;
+import io.tidemark.cluster.journal.JournalCommand;
+import io.tidemark.cluster.journal.Streams;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.StreamWalk;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** A node's way to the journal, with the real client core. It reads pages from any replica. */
+final class JournalPort implements Streams, SessionCore.Port {
+  /** So small that snapshots have several parts. */
+  private static final int MAX_BYTES = 500;
+
+  private static final int READ_ATTEMPTS = 30;
+
+  private final Simulation sim;
+  private final char name;
+  private final SessionCore core;
+  private boolean ticking;
+  private int open;
+  long timeoutNanos = 30_000 * MS;
+
+  /** Runs before each request for a page. */
+  Consumer<StreamWalk> beforeRead = walk -> {};
+
+  /**
+   * @param localBroker its requests for heads go there; −1 for the leader
+   */
+  JournalPort(Simulation sim, char name, int localBroker) {
+    this.sim = sim;
+    this.name = name;
+    this.core =
+        new SessionCore(
+            new SessionCore.Setup(MachineWatch.TOPIC, localBroker, name, sim.machines.sessionNanos),
+            this);
+  }
+
+  @Override
+  public CompletionStage<JournalCommand.Result> run(int partition, JournalCommand command) {
+    return call(Kind.COMMANDS, partition, command.encode());
+  }
+
+  @Override
+  public CompletionStage<Head> head(int partition, String key) {
+    return head(Kind.READ, partition, key);
+  }
+
+  CompletionStage<Head> head(Kind kind, int partition, String key) {
+    return call(kind, partition, UTF_8.encode(key)).thenApply(JournalCommand.Result::head);
+  }
+
+  private CompletionStage<JournalCommand.Result> call(Kind kind, int partition, ByteBuffer body) {
+    CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
+    SessionCall.Callback callback =
+        new SessionCall.Callback() {
+          @Override
+          public void replied(ByteBuffer reply, long position) {
+            later(() -> result.complete(reply));
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            later(() -> result.completeExceptionally(new JournalException(error, reason)));
+          }
+        };
+    open++;
+    core.submit(
+        new SessionCall(kind, count -> partition % count, body, 0, timeoutNanos, callback),
+        sim.now);
+    flush();
+    return result.thenApply(JournalCommand.Result::decode);
+  }
+
+  /** The core's callbacks must not call it. */
+  private void later(Runnable completion) {
+    open--;
+    sim.clients.after(1, "a call to the journal ends", completion);
+  }
+
+  @Override
+  public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
+    CompletableFuture<ReadStreamResponse> result = new CompletableFuture<>();
+    int bytes =
+        walk.maxBytes() == Integer.MAX_VALUE
+            ? walk.maxBytes()
+            : Math.min(walk.maxBytes(), sim.journal.pageBytes);
+    var small =
+        new StreamWalk(
+            walk.offset(), walk.minOffset(), walk.minNumber(), bytes, walk.maxValueBytes());
+    beforeRead.accept(walk);
+    read(new ReadStreamRequest(sim.journal.partition(partition), small), READ_ATTEMPTS, result);
+    return result;
+  }
+
+  private void read(
+      ReadStreamRequest request, int attempts, CompletableFuture<ReadStreamResponse> result) {
+    if (result.isDone() || attempts == 0) {
+      result.complete(ReadStreamResponse.failed(ErrorCode.REQUEST_TIMED_OUT));
+      return;
+    }
+    sim.askReplica(
+        0,
+        sim.random.oneOf(sim.invariants.image().partition(request.partition()).replicas()),
+        request,
+        response -> {
+          if (response.error() == ErrorCode.NONE
+              || response.error() == ErrorCode.OFFSET_OUT_OF_RANGE) {
+            result.complete((ReadStreamResponse) response);
+          }
+        });
+    sim.clients.after(40 * MS, "a page is late", () -> read(request, attempts - 1, result));
+  }
+
+  @Override
+  public int maxBytes() {
+    return MAX_BYTES;
+  }
+
+  @Override
+  public int node() {
+    return name;
+  }
+
+  private void flush() {
+    core.flush(sim.now);
+    if (!ticking) {
+      ticking = true;
+      sim.clients.after(
+          (open > 0 ? 20 : 100) * MS,
+          "a client of the journal ticks",
+          () -> {
+            ticking = false;
+            core.timePassed(sim.now);
+            flush();
+          });
+    }
+  }
+
+  @Override
+  public void send(int broker, long requestId, SessionRequest request) {
+    sim.askReplica(
+        0,
+        broker,
+        request,
+        response -> {
+          core.answered(requestId, (SessionResponse) response, sim.now);
+          flush();
+        });
+  }
+
+  @Override
+  public void describe() {
+    sim.clients.describe(
+        MachineWatch.TOPIC,
+        it ->
+            core.described(
+                new SessionCore.Described(
+                    it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
+                sim.now));
+  }
+
+  @Override
+  public void seen(int partition, int partitions, long position) {}
+}

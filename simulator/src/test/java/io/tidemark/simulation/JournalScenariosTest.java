@@ -1,0 +1,334 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The scenarios of docs/internals/protocol.md for the journal, on three simulated nodes with the
+ * real cleaner. The users check each result against the committed log.
+ */
+class JournalScenariosTest {
+  private static final String ID = "a";
+  private static final StreamId EVENTS = StreamId.Kind.EVENTS.of(ID);
+
+  private Simulation sim;
+  private JournalUser user;
+  private JournalUser other;
+  private PartitionId partition;
+
+  /** The entity has the events 1 to 3, in one atomic write. */
+  private void start(Mutant mutant) {
+    sim =
+        new Simulation(
+            new Simulation.Setup(
+                1, Profile.SCRIPTED_JOURNAL, mutant, Simulation.FaultFilter.ALL, null),
+            new Coverage());
+    sim.nodes().forEach(Node::start);
+    sim.clients.start();
+    partition = sim.journal.partition(0);
+    user = sim.journal.newUser('a', -1);
+    other = sim.journal.newUser('b', -1);
+    await(user.write(ID, 0, 3));
+    await(other.write("b", 0, 1));
+    pass(2_000);
+  }
+
+  private void run(Runnable scenario) {
+    start(Mutant.NONE);
+    scenario.run();
+    comeToRest();
+  }
+
+  /** The scenario passes, but not with the mutant. */
+  private void run(Mutant mutant, Runnable scenario) {
+    run(scenario);
+    assertThrows(
+        Violation.class,
+        () -> {
+          start(mutant);
+          scenario.run();
+          comeToRest();
+        });
+  }
+
+  private void comeToRest() {
+    dropHeld();
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
+    pass(5_000);
+    sim.journal.atRest();
+  }
+
+  private <T> T await(CompletableFuture<T> call) {
+    return sim.journal.succeed(call);
+  }
+
+  private ErrorCode errorOf(CompletableFuture<?> call) {
+    CompletableFuture<ErrorCode> error =
+        call.handle((done, failure) -> JournalUser.errorOf(failure));
+    return await(error);
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    sim.journal.until(() -> sim.now >= end);
+  }
+
+  private Node leader() {
+    return sim.node(sim.invariants.image().partition(partition).leader());
+  }
+
+  private Node follower() {
+    return sim.node(leader().id % 3 + 1);
+  }
+
+  private long committed() {
+    return sim.journal.history(EVENTS).last(EVENTS).head().number();
+  }
+
+  private void dropHeld() {
+    sim.network.held.clear();
+    sim.network.release();
+  }
+
+  private void clean(Node node) {
+    pass(1_200);
+    List<ReplicaResponse> done = new ArrayList<>();
+    sim.askReplica(0, node.id, new CompactRequest(partition, -1), done::add);
+    sim.journal.until(() -> !done.isEmpty());
+    assertEquals(ErrorCode.NONE, done.get(0).error());
+  }
+
+  private void restart(Node node) {
+    node.crash();
+    node.start();
+    pass(3_000);
+  }
+
+  private void writeUpTo(long last) {
+    for (long highest = committed(); highest < last; highest++) {
+      await(user.write(ID, highest, 1));
+    }
+  }
+
+  private void twoIncarnationsWriteTheSameNumber() {
+    CompletableFuture<Long> one = user.write(ID, 3, 1);
+    CompletableFuture<Long> two = other.write(ID, 3, 1);
+
+    List<ErrorCode> errors = Arrays.asList(errorOf(one), errorOf(two));
+
+    assertEquals(4, committed());
+    assertEquals(1, Collections.frequency(errors, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER));
+  }
+
+  @Test
+  void j01_only_one_of_two_incarnations_writes_a_number() {
+    run(Mutant.STALE_WRITER_ACCEPTED, this::twoIncarnationsWriteTheSameNumber);
+  }
+
+  @Test
+  void j02_a_write_that_lands_during_the_next_recovery_stops_the_new_incarnation() {
+    run(
+        () -> {
+          sim.network.hold(
+              it ->
+                  it instanceof SessionRequest call
+                      && call.kind() == SessionRequest.Kind.COMMANDS
+                      && call.secret() == 'a');
+          user.port.timeoutNanos = 300 * MS;
+          assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(user.write(ID, 3, 1)));
+          assertEquals(3, await(other.recover(ID)));
+
+          sim.network.release();
+          sim.journal.until(() -> committed() == 4);
+
+          assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, errorOf(other.write(ID, 3, 1)));
+          assertEquals(4, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j03_a_write_succeeds_once_when_its_reply_is_lost_and_the_leader_dies() {
+    run(
+        () -> {
+          sim.network.hold(SessionResponse.class::isInstance);
+          CompletableFuture<Long> write = user.write(ID, 3, 2);
+          sim.journal.until(() -> committed() == 5);
+
+          leader().crash();
+          dropHeld();
+
+          assertEquals(5, await(write));
+          assertEquals(5, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j04_wiped_replicas_know_the_highest_number_of_an_entity_without_events() {
+    run(
+        Mutant.HIGHEST_CLEANED,
+        () -> {
+          await(user.delete(ID, 3));
+          sim.nodes().forEach(this::clean);
+          for (Node node : sim.nodes()) {
+            node.crash();
+            node.remove(partition);
+            node.start();
+            pass(5_000);
+          }
+
+          assertEquals(3, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j05_a_deletion_that_ends_inside_an_atomic_write_keeps_its_rest() {
+    run(
+        Mutant.KEEP_FROM_INSIDE_WRITE,
+        () -> {
+          await(user.delete(ID, 2));
+          sim.nodes().forEach(this::clean);
+
+          assertEquals(3, await(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void j07_a_walk_starts_again_when_the_cleaner_has_removed_its_next_record() {
+    run(
+        () -> {
+          sim.journal.pageBytes = 0;
+          writeUpTo(8);
+          AtomicInteger pages = new AtomicInteger();
+          other.port.beforeRead =
+              walk -> {
+                if (pages.incrementAndGet() == 2) {
+                  await(user.delete(ID, 7));
+                  sim.nodes().forEach(this::clean);
+                }
+              };
+
+          assertEquals(8, await(other.recover(ID)));
+
+          assertTrue(pages.get() >= 4, "it has not started again");
+        });
+  }
+
+  @Test
+  void j08_a_snapshot_counts_only_with_its_last_part_also_across_a_fail_over() {
+    StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
+    run(
+        Mutant.HALF_SNAPSHOT_LOADED,
+        () -> {
+          CompletableFuture<Void> saved = user.save(ID, 3, 1_000);
+          sim.journal.until(() -> sim.journal.history(snapshots).last(snapshots).from() >= 0);
+          sim.network.hold(it -> it instanceof SessionRequest call && call.secret() == 'a');
+          leader().crash();
+
+          assertEquals("", await(other.snapshot(ID)));
+          dropHeld();
+          await(saved);
+          assertEquals("<a4>", await(other.snapshot(ID)));
+        });
+  }
+
+  @Test
+  void a_snapshot_that_lands_late_does_not_hide_a_newer_one() {
+    run(
+        () -> {
+          await(user.save(ID, 3, 0));
+          await(other.save(ID, 1, 300));
+
+          assertEquals("<a4>", await(other.snapshot(ID)));
+        });
+  }
+
+  @Test
+  void j10_the_cleaner_keeps_deleted_events_for_a_stopped_outbox_also_after_restarts() {
+    run(
+        Mutant.CLEANER_PASSES_OUTBOX,
+        () -> {
+          JournalTail outbox = new JournalTail(sim);
+          await(outbox.hold());
+          writeUpTo(6);
+          await(user.delete(ID, 6));
+          sim.nodes().forEach(this::clean);
+          sim.nodes().forEach(this::restart);
+          sim.nodes().forEach(this::clean);
+
+          outbox.read();
+          sim.journal.until(outbox::hasReadAll);
+        });
+  }
+
+  @Test
+  void a_full_disk_refuses_writes_with_the_entitys_name_but_not_recoveries_or_deletions() {
+    run(
+        () -> {
+          sim.journal.diskFull = "Disk full: 0 bytes free";
+          CompletableFuture<Long> write = user.write(ID, 3, 1);
+
+          assertEquals(ErrorCode.DISK_FULL, errorOf(write));
+          assertEquals(
+              "Entity a: nothing was written. Disk full: 0 bytes free",
+              write.handle((done, failure) -> failure.getCause().getMessage()).join());
+          assertEquals(3, await(user.recover(ID)));
+          await(user.delete(ID, 3));
+          await(user.purge("b"));
+          sim.journal.diskFull = null;
+        });
+  }
+
+  private byte[] awaitCheckpoint(Node node) {
+    writeUpTo(40);
+    pass(1_000);
+    return Objects.requireNonNull(sim.journal.checkpoints.get(node.log(partition)));
+  }
+
+  @Test
+  void j11_a_replica_with_a_damaged_checkpoint_reads_its_log() {
+    run(
+        () -> {
+          Node node = follower();
+          awaitCheckpoint(node)[50] ^= 1;
+
+          restart(node);
+        });
+  }
+
+  @Test
+  void j11_a_checkpoint_that_is_older_than_a_removed_tombstone_is_not_used() {
+    run(
+        Mutant.OLD_CHECKPOINT_BELIEVED,
+        () -> {
+          Node node = follower();
+          byte[] old = awaitCheckpoint(node);
+          await(user.purge(ID));
+          for (int i = 0; i < 3; i++) {
+            clean(node);
+          }
+          assertTrue(node.log(partition).state().cleaning().range().tombstonesRemovedBelow() > 0);
+
+          node.crash();
+          sim.journal.checkpoints.put(node.log(partition), old);
+          node.start();
+        });
+  }
+}

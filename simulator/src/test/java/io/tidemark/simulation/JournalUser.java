@@ -1,0 +1,296 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.internal.Failures;
+import io.tidemark.cluster.journal.EventStore;
+import io.tidemark.cluster.journal.JournalRecord;
+import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
+import io.tidemark.cluster.journal.Payload;
+import io.tidemark.cluster.journal.Replay;
+import io.tidemark.cluster.journal.SnapshotStore;
+import io.tidemark.cluster.journal.StateStore;
+import io.tidemark.cluster.journal.StoredEvent;
+import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.cluster.journal.StreamId.Kind;
+import io.tidemark.cluster.journal.Streams;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.simulation.JournalHistory.Version;
+import io.tidemark.stream.Head;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The entities of one node, with the real stores. All nodes run the same entities at once. It
+ * checks each result against the committed log (invariants 61 and 62).
+ */
+final class JournalUser {
+  private final Simulation sim;
+  private final JournalWatch watch;
+  private final char name;
+  private final EventStore events;
+  private final SnapshotStore snapshots;
+  private final StateStore states;
+  final JournalPort port;
+  private int texts;
+  int open;
+
+  JournalUser(Simulation sim, char name, int localBroker) {
+    this.sim = sim;
+    this.watch = sim.journal;
+    this.name = name;
+    this.port = new JournalPort(sim, name, localBroker);
+    Streams streams = sim.rules.streams(sim, port);
+    this.events = new EventStore(streams);
+    this.snapshots = new SnapshotStore(streams);
+    this.states = new StateStore(streams);
+  }
+
+  /** Recovers a random entity, works with it, and repeats that until the world is healed. */
+  void start(SeededRandom random) {
+    if (sim.faults.isHealed()) {
+      return;
+    }
+    port.timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
+    String id = random.oneOf(JournalWatch.ENTITIES);
+    CompletionStage<?> life =
+        random.happens(0.2)
+            ? state(id).thenCompose(revision -> change(id, revision + 1, random.happens(0.3)))
+            : snapshot(id)
+                .thenCompose(loaded -> recover(id))
+                .thenCompose(highest -> work(id, highest, random));
+    life.whenComplete(
+        (done, failure) ->
+            sim.clients.after(random.below(30 * MS), "an entity starts", () -> start(random)));
+  }
+
+  private CompletionStage<?> work(String id, long highest, SeededRandom random) {
+    long some = random.between(Math.max(0, highest - 5), highest);
+    if (sim.faults.isHealed() || random.happens(0.15)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletionStage<?> other =
+        switch (random.below(10)) {
+          case 0, 1 -> save(id, some, random.oneOf(List.of(0, 300)));
+          case 2, 3 -> delete(id, some);
+          case 4 -> deleteSnapshots(id, random.oneOf(List.of(0L, some)), some);
+          case 5 -> random.happens(0.3) ? purge(id) : CompletableFuture.completedFuture(null);
+          default -> CompletableFuture.completedFuture(null);
+        };
+    // As in Akka, the entity goes on while its snapshot is saved or its events are deleted.
+    return write(id, highest, 1 + random.below(3))
+        .thenCombine(other, (written, done) -> written)
+        .thenCompose(written -> work(id, written, random));
+  }
+
+  private String newText() {
+    return "<" + name + ++texts + ">";
+  }
+
+  private static Payload payload(String text) {
+    return new Payload(1, "", UTF_8.encode(text));
+  }
+
+  /** One atomic write, with a request for the head behind it. Returns its last number. */
+  CompletableFuture<Long> write(String id, long highest, int count) {
+    List<StoredEvent> all = new ArrayList<>();
+    for (int i = 1; i <= count; i++) {
+      all.add(
+          new StoredEvent(highest + i, 0, "", "", List.of(), payload(newText()), Optional.empty()));
+    }
+    String text = JournalHistory.textOf(all.get(0).payload());
+    CompletionStage<Void> written = events.append(id, highest, List.of(events.entryOf(id, all)));
+    CompletionStage<Head> head = events.head(id);
+    written.thenAcceptBoth(
+        head, (done, seen) -> watch.check(() -> requireSeen(Kind.EVENTS.of(id), text, seen)));
+    return stored("write", id, text, written).thenApply(done -> highest + count);
+  }
+
+  private void requireSeen(StreamId id, String text, Head seen) {
+    JournalHistory history = watch.history(id);
+    Long offset = history.offsetOf(text);
+    if (offset != null
+        && history.since(id, offset + 1).stream().noneMatch(it -> it.head().equals(seen))) {
+      throw new Violation(
+          "62", "%s was sent after %s, but does not include it".formatted(seen, text));
+    }
+  }
+
+  CompletableFuture<Void> save(String id, long number, int padding) {
+    String text = newText();
+    var snapshot =
+        new SnapshotStore.Snapshot(
+            number, 0, payload(text + " ".repeat(padding)), Optional.empty());
+    return stored("save", id, text, snapshots.save(id, snapshot));
+  }
+
+  CompletableFuture<Void> change(String id, long revision, boolean deletes) {
+    String text = newText();
+    return deletes
+        ? ended("state-delete", states.delete(id, revision, 0), done -> {})
+        : stored("state-put", id, text, states.put(id, revision, 0, "", payload(text)));
+  }
+
+  CompletableFuture<Void> delete(String id, long to) {
+    StreamId stream = Kind.EVENTS.of(id);
+    Version before = watch.history(stream).last(stream);
+    return ended(
+        "delete",
+        events.delete(id, to),
+        done -> {
+          Set<String> left = new HashSet<>(watch.history(stream).last(stream).items().values());
+          if (before.items().headMap(to + 1).values().stream().anyMatch(left::contains)) {
+            throw new Violation(
+                "61", "%s still has %s after a deletion to %d".formatted(id, left, to));
+          }
+        });
+  }
+
+  CompletableFuture<Void> deleteSnapshots(String id, long from, long to) {
+    return ended("drop", snapshots.delete(id, new SnapshotRange(from, to, 0, 0)), done -> {});
+  }
+
+  CompletableFuture<Void> purge(String id) {
+    return ended("purge", events.purge(id), done -> {});
+  }
+
+  /** Reads all events, and returns the highest number. */
+  CompletableFuture<Long> recover(String id) {
+    StreamId stream = Kind.EVENTS.of(id);
+    long floor = watch.history(stream).end();
+    SortedMap<Long, String> found = new TreeMap<>();
+    return ended(
+        "recover",
+        events
+            .head(id)
+            .thenCompose(
+                head ->
+                    readAll(events.replay(id, head, 1, Long.MAX_VALUE), found)
+                        .thenApply(done -> head.number())),
+        highest -> {
+          require(stream, floor, highest, it -> it.head().number());
+          require(stream, floor, found, it -> it.items().headMap(highest + 1));
+        });
+  }
+
+  private CompletionStage<Void> readAll(Replay replay, SortedMap<Long, String> found) {
+    if (!replay.hasNext()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return replay
+        .next()
+        .thenCompose(
+            page -> {
+              for (StoredEvent it : page) {
+                if (!found.isEmpty() && it.sequenceNr() != found.lastKey() + 1) {
+                  throw new Violation(
+                      "62", "event %d follows %s".formatted(it.sequenceNr(), found));
+                }
+                found.put(it.sequenceNr(), JournalHistory.textOf(it.payload()));
+              }
+              return readAll(replay, found);
+            });
+  }
+
+  /** The text of the latest snapshot; empty for none. */
+  CompletableFuture<String> snapshot(String id) {
+    StreamId stream = Kind.SNAPSHOTS.of(id);
+    long floor = watch.history(stream).end();
+    return ended(
+        "load",
+        snapshots
+            .load(id, SnapshotRange.ALL)
+            .thenApply(it -> it.map(s -> JournalHistory.textOf(s.state())).orElse("")),
+        text -> require(stream, floor, text, JournalUser::lastItem));
+  }
+
+  /** Returns the revision. */
+  CompletableFuture<Long> state(String id) {
+    StreamId stream = Kind.STATE.of(id);
+    long floor = watch.history(stream).end();
+    return ended(
+            "state-get",
+            states.get(id),
+            it -> {
+              String text =
+                  it.flatMap(JournalRecord.State::value).map(JournalHistory::textOf).orElse("");
+              require(
+                  stream,
+                  floor,
+                  revisionOf(it) + text,
+                  version -> version.head().number() + lastItem(version));
+            })
+        .thenApply(JournalUser::revisionOf);
+  }
+
+  private static long revisionOf(Optional<JournalRecord.State> state) {
+    return state.map(JournalRecord.State::revision).orElse(0L);
+  }
+
+  private static String lastItem(Version it) {
+    return it.items().isEmpty() ? "" : it.items().get(it.items().lastKey());
+  }
+
+  private void require(StreamId id, long floor, Object found, Function<Version, Object> view) {
+    List<Object> possible = watch.history(id).since(id, floor).stream().map(view).toList();
+    if (!possible.contains(found)) {
+      throw new Violation(
+          "62", "%s read %s of %s, but the log has %s".formatted(name, found, id.key(), possible));
+    }
+  }
+
+  private CompletableFuture<Void> stored(
+      String kind, String id, String text, CompletionStage<Void> call) {
+    StreamId stream = Kind.EVENTS.of(id);
+    call.whenComplete(
+        (done, failure) -> {
+          if (errorOf(failure) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+            watch.refused.put(text, stream);
+          }
+        });
+    return ended(
+        kind,
+        call,
+        done -> {
+          if (watch.history(stream).offsetOf(text) == null) {
+            throw new Violation(
+                "61", "%s of %s is acknowledged, but not committed".formatted(text, id));
+          }
+        });
+  }
+
+  /** Null for a failure that is none of the journal's. */
+  static ErrorCode errorOf(Throwable failure) {
+    return Failures.cause(failure) instanceof JournalException it ? it.error() : null;
+  }
+
+  private <T> CompletableFuture<T> ended(String kind, CompletionStage<T> call, Consumer<T> check) {
+    open++;
+    return call.whenComplete(
+            (result, failure) ->
+                watch.check(
+                    () -> {
+                      open--;
+                      ErrorCode error = errorOf(failure);
+                      sim.coverage.count("journal-" + kind + (failure == null ? "" : "-" + error));
+                      if (failure == null) {
+                        check.accept(result);
+                      } else if (error == null || error == ErrorCode.CORRUPT_MESSAGE) {
+                        throw new Violation(
+                            "62", kind + " failed: " + Failures.cause(failure), failure);
+                      }
+                    }))
+        .toCompletableFuture();
+  }
+}

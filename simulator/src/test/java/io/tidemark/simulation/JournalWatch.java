@@ -1,0 +1,252 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.cluster.journal.JournalCommand;
+import io.tidemark.cluster.journal.JournalState;
+import io.tidemark.cluster.journal.StreamId;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.standby.ReplicatedState;
+import io.tidemark.standby.StateHost;
+import io.tidemark.stream.Head;
+import io.tidemark.stream.IndexCheckpoint;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The replicated journal of a simulation, and invariants 60 to 65. It runs in place of the
+ * machines, in their topic.
+ */
+final class JournalWatch {
+  /** The last one is in another partition, if the topic has two. */
+  static final List<String> ENTITIES = List.of("a", "b", "A0");
+
+  private final Simulation sim;
+  private final Map<Integer, JournalHistory> histories = new HashMap<>();
+  private final List<JournalUser> users = new ArrayList<>();
+  private JournalTail tail;
+
+  /** A checkpoint is in its log's folder, and so is lost with the log. */
+  final Map<SimulatedLog, byte[]> checkpoints = new IdentityHashMap<>();
+
+  /** The writes that must never be committed, with their streams. */
+  final Map<String, StreamId> refused = new TreeMap<>();
+
+  /** What the standbys hear of their disks; null for enough space. */
+  String diskFull;
+
+  int pageBytes = 1 << 20;
+
+  JournalWatch(Simulation sim) {
+    this.sim = sim;
+  }
+
+  void start(SeededRandom random) {
+    sim.machines.sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
+    pageBytes = random.oneOf(List.of(0, 500, 1 << 20));
+    if (random.happens(0.5)) {
+      sim.machines.fetchOneBatchAtATime();
+    }
+    for (char name = 'a'; name <= 'c'; name++) {
+      newUser(name, name == 'a' ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+    }
+    if (random.happens(0.4)) {
+      tail = new JournalTail(sim);
+      tail.start(random);
+    }
+  }
+
+  JournalUser newUser(char name, int localBroker) {
+    users.add(new JournalUser(sim, name, localBroker));
+    return users.get(users.size() - 1);
+  }
+
+  ReplicatedState stateOn(Node node, StateHost host) {
+    return new JournalState(
+        host,
+        new JournalState.Setup(
+            sim.random.uuid(),
+            restore(checkpoints.get(node.log(host.partition()))),
+            checkpoint -> store(node.log(host.partition()), checkpoint),
+            0));
+  }
+
+  private void store(SimulatedLog log, IndexCheckpoint checkpoint) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      checkpoint.write(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (log != null) {
+      checkpoints.put(log, out.toByteArray());
+    }
+  }
+
+  private IndexCheckpoint restore(byte[] bytes) {
+    if (bytes == null) {
+      return null;
+    }
+    try {
+      IndexCheckpoint checkpoint =
+          IndexCheckpoint.read(new ByteArrayInputStream(bytes), bytes.length);
+      sim.coverage.count("checkpoint-read");
+      return checkpoint;
+    } catch (IOException damaged) {
+      return null;
+    }
+  }
+
+  /** The simulated topic has fewer partitions than the journal. */
+  PartitionId partition(int journalPartition) {
+    return sim.machines.partition(journalPartition % sim.shape.topics().get(0).partitions());
+  }
+
+  JournalHistory history(StreamId id) {
+    return history(id.partition());
+  }
+
+  JournalHistory history(int journalPartition) {
+    PartitionId id = partition(journalPartition);
+    return histories
+        .computeIfAbsent(
+            id.partition(), it -> new JournalHistory(sim.invariants.partition(id).oracle()))
+        .update();
+  }
+
+  /** A stage would swallow the violation, so the next step throws it. */
+  void check(Runnable check) {
+    try {
+      check.run();
+    } catch (RuntimeException | AssertionError e) {
+      sim.clients.after(
+          0,
+          "a check has failed",
+          () -> {
+            throw e;
+          });
+    }
+  }
+
+  private PartitionState stateOf(int journalPartition) {
+    return sim.invariants.image().partition(partition(journalPartition));
+  }
+
+  /** Invariant 65: after healing all calls end, and all replicas and the outbox catch up. */
+  String missing() {
+    for (int i = 0; i < sim.shape.topics().get(0).partitions(); i++) {
+      for (int replica :
+          stateOf(i) == null || stateOf(i).leader() < 0
+              ? List.<Integer>of()
+              : stateOf(i).replicas()) {
+        BrokerShell broker = sim.node(replica).broker();
+        StandbyShell standby = broker == null ? null : broker.standby(partition(i));
+        if (standby == null || !standby.isLoaded() || standby.host.applied() < history(i).end()) {
+          return "%s has not loaded %s".formatted(sim.node(replica), partition(i));
+        }
+      }
+    }
+    if (tail != null && stateOf(0) != null && stateOf(0).leader() >= 0 && !tail.hasReadAll()) {
+      return "the outbox has not read all";
+    }
+    return users.stream().anyMatch(it -> it.open > 0)
+        ? "calls to the journal have not ended"
+        : null;
+  }
+
+  /** Each index equals the log (invariant 63), and each entity recovers and writes. */
+  void atRest() {
+    JournalUser last = newUser('z', -1);
+    for (String id : ENTITIES) {
+      var state = stateOf(StreamId.Kind.EVENTS.of(id).partition());
+      if (state != null && state.leader() >= 0) {
+        until(() -> missing() == null);
+        Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
+        succeed(last.snapshot(id));
+        succeed(last.state(id));
+        recoverAndWrite(last, id);
+      }
+    }
+    until(() -> missing() == null);
+    refused.forEach(
+        (text, id) -> {
+          if (history(id).offsetOf(text) != null) {
+            throw new Violation("61", text + " was refused, but is committed");
+          }
+        });
+  }
+
+  /**
+   * A write whose caller has given up may still be on its way. Then the refusal is right, and the
+   * entity recovers again.
+   */
+  private void recoverAndWrite(JournalUser user, String id) {
+    StreamId stream = StreamId.Kind.EVENTS.of(id);
+    long highest = succeed(user.recover(id));
+    CompletableFuture<Long> write = user.write(id, highest, 1);
+    CompletableFuture<ErrorCode> error = write.handle((done, it) -> JournalUser.errorOf(it));
+    if (succeed(error) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+        && history(stream).last(stream).head().number() != highest) {
+      recoverAndWrite(user, id);
+    } else {
+      succeed(write);
+    }
+  }
+
+  private void requireIndexed(StreamId id) {
+    Head expected = history(id).last(id).head();
+    for (int replica : stateOf(id.partition()).replicas()) {
+      sim.node(replica)
+          .broker()
+          .standby(partition(id.partition()))
+          .state
+          .query(
+              UTF_8.encode(id.key()),
+              answer -> {
+                Head found = JournalCommand.Result.decode(answer).head();
+                if (!found.equals(expected)) {
+                  throw new Violation(
+                      "63",
+                      "broker %d has %s for %s, not %s"
+                          .formatted(replica, found, id.key(), expected));
+                }
+              });
+    }
+  }
+
+  <T> T succeed(CompletableFuture<T> call) {
+    until(call::isDone);
+    // A failed check is the next step.
+    sim.step();
+    try {
+      return call.join();
+    } catch (CompletionException e) {
+      throw new Violation("65", "a call failed without a fault: " + e.getCause(), e);
+    }
+  }
+
+  void until(BooleanSupplier condition) {
+    long end = sim.now + Simulation.TIMEOUT;
+    while (!condition.getAsBoolean()) {
+      if (sim.now > end) {
+        throw new Violation("65", "the journal does not get there: " + missing());
+      }
+      sim.step();
+    }
+  }
+}

@@ -1,0 +1,267 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.SessionShell.STABLE;
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.entities.lease.Membership;
+import io.tidemark.entities.lease.OtherMember;
+import io.tidemark.metadata.Broker;
+import io.tidemark.protocol.ControllerRequest.RegisterBroker;
+import io.tidemark.protocol.ControllerRequest.RevokeLease;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The faults of the profile {@code links}. They come one at a time, so it is known which nodes are
+ * sick. Invariant 16b: no other node ends, and one broken link ends only one of its two nodes.
+ */
+final class LinkFaults {
+  /** What happens. */
+  enum Episode {
+    BROKEN_LINK,
+    BROKEN_LINKS_OF_ONE_NODE,
+    ISOLATION,
+    PAUSE,
+    PAUSE_OF_ALL,
+    OUTAGE,
+    VOTERS_ON_THE_SMALLER_SIDE,
+    TWO_VOTERS_LOST,
+    FALSE_REPORT,
+    LATE_REGISTRATION,
+    LATE_REVOCATION
+  }
+
+  private static final int EPISODES = 2;
+  private static final long FOR_EVER = 1_000 * STABLE;
+
+  private final Simulation sim;
+  private SeededRandom random;
+  private Episode episode;
+  private List<Node> sick = List.of();
+  private int mayEnd;
+
+  LinkFaults(Simulation sim) {
+    this.sim = sim;
+  }
+
+  /** The episodes depend only on the seed, so a seed keeps them when the cores change. */
+  void strikeAny(SeededRandom salt) {
+    for (int i = 0; i < EPISODES; i++) {
+      Episode any = salt.oneOf(List.of(Episode.values()));
+      strike(sim.shape.nodes() == 1 ? Episode.PAUSE_OF_ALL : any, new SeededRandom(salt.next()));
+    }
+  }
+
+  void strike(Episode next, SeededRandom salt) {
+    random = salt;
+    await("all nodes run entities", this::isWhole);
+    pass(STABLE + random.below(STABLE / 3));
+    episode = next;
+    sim.coverage.count("episode-" + Options.title(next));
+    sim.scheduler.add(sim.now, Scheduler.Kind.FAULT, 0, next, () -> {});
+    switch (next) {
+      case BROKEN_LINK -> breakLink();
+      case BROKEN_LINKS_OF_ONE_NODE -> breakLinksOfOne();
+      case ISOLATION, PAUSE -> silenceOne(next == Episode.PAUSE);
+      case PAUSE_OF_ALL -> pauseAll();
+      case OUTAGE -> outage();
+      case VOTERS_ON_THE_SMALLER_SIDE -> splitVotersOff();
+      case TWO_VOTERS_LOST -> loseTwoVoters();
+      case FALSE_REPORT -> reportFalsely();
+      case LATE_REGISTRATION -> registerLate();
+      case LATE_REVOCATION -> revokeLate();
+    }
+    sim.network.heal();
+    pass(STABLE / 2);
+    await(
+        "all nodes run entities",
+        () -> {
+          sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
+          return isWhole();
+        });
+    mayEnd = 0;
+  }
+
+  /** The node stays down until the episode is over. */
+  void ends(Node node) {
+    if (!sick.contains(node) || mayEnd-- <= 0) {
+      throw new Violation("16b", "%s is healthy, and ends after %s".formatted(node, episode));
+    }
+    sim.faults.crash(node, false, random);
+  }
+
+  private void expect(int ends, List<Node> among) {
+    mayEnd = ends;
+    sick = among;
+  }
+
+  private void breakLink() {
+    List<Node> two = some(2, sim.nodes());
+    expect(1, two);
+    sim.network.cut(two.get(0).id, two.get(1).id, FOR_EVER);
+    if (random.happens(0.5)) {
+      sim.network.cut(two.get(1).id, two.get(0).id, FOR_EVER);
+    }
+    awaitOneEnd();
+  }
+
+  /** It still reaches the controller. */
+  private void breakLinksOfOne() {
+    List<Node> others = new ArrayList<>(followers());
+    Node node = others.remove(random.below(others.size()));
+    expect(1, others.size() == 1 ? followers() : List.of(node));
+    others.forEach(other -> cut(node, other, FOR_EVER));
+    awaitOneEnd();
+  }
+
+  private void awaitOneEnd() {
+    await("one node has ended, and the others run entities", () -> mayEnd == 0 && isWhole());
+  }
+
+  private void silenceOne(boolean pause) {
+    Node node = random.oneOf(sim.nodes());
+    long nanos = random.below(random.happens(0.5) ? STABLE : 4 * STABLE);
+    expect(1, List.of(node));
+    if (pause) {
+      node.pausedUntil = sim.now + nanos;
+    } else {
+      sim.network.isolate(node.id, nanos);
+    }
+    pass(nanos);
+  }
+
+  /** As when the machine of all nodes stands still, or a cluster of one node does. */
+  private void pauseAll() {
+    long until = sim.now + random.below(2 * STABLE);
+    sim.nodes().forEach(node -> node.pausedUntil = until);
+    while (sim.now < until + STABLE) {
+      sim.step();
+      if (sim.invariants.image().brokers().values().stream().anyMatch(Broker::fenced)) {
+        throw new Violation("16b", "a healthy node is fenced after a pause of all nodes");
+      }
+    }
+  }
+
+  /** As when a switch restarts. The nodes return one after the other. */
+  private void outage() {
+    long nanos = STABLE + random.below(3 * STABLE);
+    long spread = random.below(2 * STABLE / 3);
+    List<Node> inOrder = some(sim.shape.nodes(), sim.nodes());
+    for (int i = 0; i < inOrder.size(); i++) {
+      sim.network.isolate(inOrder.get(i).id, nanos + i * spread / inOrder.size());
+    }
+    if (sim.shape.voters() == sim.shape.nodes()) {
+      inOrder.get(0).broker().sessions().member.disconnectedUntil =
+          sim.now + nanos + 5 * STABLE / 3;
+    }
+    pass(nanos + spread);
+  }
+
+  private void splitVotersOff() {
+    if (sim.shape.nodes() != 5 || sim.shape.voters() != 3) {
+      outage();
+      return;
+    }
+    List<Node> smaller = some(2, voters());
+    long nanos = STABLE + random.below(5 * STABLE);
+    expect(2, smaller);
+    for (Node node : smaller) {
+      sim.nodes().stream().filter(it -> !smaller.contains(it)).forEach(it -> cut(node, it, nanos));
+      node.broker().sessions().member.disconnectedUntil = sim.now + nanos + STABLE / 3;
+    }
+    pass(nanos);
+  }
+
+  /** They lose power, so nobody sees their processes end. Only one returns at first. */
+  private void loseTwoVoters() {
+    List<Node> lost = some(2, voters());
+    lost.forEach(Node::losePower);
+    pass(random.below(4 * STABLE));
+    lost.get(0).start();
+    await("the others run entities", this::isWhole);
+  }
+
+  private void reportFalsely() {
+    List<Node> two = some(2, sim.nodes());
+    sim.faults.seen(two.get(0), two.get(1), two.get(1).broker().core().incarnation());
+  }
+
+  /** The request of a process that died while it registered arrives after its successor's. */
+  private void registerLate() {
+    Node node = random.oneOf(followers());
+    node.crash();
+    sim.network.hold(RegisterBroker.class::isInstance);
+    node.start();
+    await("it registers", () -> sim.network.held.size() > 1);
+    node.crash();
+    sim.network.hold(what -> false);
+    node.start();
+    await("its successor runs entities", this::isWhole);
+    sim.network.release();
+  }
+
+  /** A node returns from a pause before the others have taken over. */
+  private void revokeLate() {
+    sim.network.hold(RevokeLease.class::isInstance);
+    random.oneOf(followers()).pausedUntil = sim.now + STABLE;
+    pass(STABLE + MS);
+    await("it runs entities again", this::isWhole);
+    sim.network.release();
+  }
+
+  /** Whether the running nodes are one Akka cluster, in which all are reachable and have leases. */
+  private boolean isWhole() {
+    List<Node> running = sim.nodes().stream().filter(Node::isUp).toList();
+    for (Node node : running) {
+      SessionShell shell = node.broker().sessions();
+      Membership view = shell.member.view();
+      if (!shell.runsEntities()
+          || !sim.invariants.image().brokers().get(node.id).mayHoldLease()
+          || view.others().size() != running.size() - 1
+          || !view.others().stream().allMatch(OtherMember::reachable)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void await(String what, BooleanSupplier condition) {
+    long end = sim.now + 10 * STABLE;
+    while (!condition.getAsBoolean()) {
+      if (sim.now > end) {
+        throw new Violation("15", "not true after %s: %s".formatted(episode, what));
+      }
+      pass(100 * MS);
+    }
+  }
+
+  private void pass(long nanos) {
+    long end = sim.now + nanos;
+    while (sim.now < end) {
+      sim.step();
+    }
+  }
+
+  private void cut(Node one, Node other, long nanos) {
+    sim.network.cut(one.id, other.id, nanos);
+    sim.network.cut(other.id, one.id, nanos);
+  }
+
+  private List<Node> voters() {
+    return sim.nodes().subList(0, sim.shape.voters());
+  }
+
+  private List<Node> followers() {
+    return sim.nodes().stream().filter(it -> !it.quorum().isActive()).toList();
+  }
+
+  private List<Node> some(int count, List<Node> among) {
+    List<Node> left = new ArrayList<>(among);
+    List<Node> chosen = new ArrayList<>();
+    while (chosen.size() < count) {
+      chosen.add(left.remove(random.below(left.size())));
+    }
+    return chosen;
+  }
+}

@@ -1,0 +1,276 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.client.core.SessionCore;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineReply;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A caller of machines with the real client core. It checks each result (invariants 41, 42). */
+final class MachineCaller implements SessionCore.Port {
+  /** A call, and its result once it has one. */
+  static final class Call {
+    private final Kind kind;
+    private final String id;
+    private final String text;
+
+    /** The result must include the records below this offset. */
+    private long floor;
+
+    String reply;
+    ErrorCode error;
+    boolean outcomeUnknown;
+    private long position;
+    private Runnable then = () -> {};
+
+    private Call(Kind kind, String id, String text) {
+      this.kind = kind;
+      this.id = id;
+      this.text = text;
+    }
+
+    boolean hasEnded() {
+      return reply != null || error != null;
+    }
+
+    @Override
+    public String toString() {
+      return "%s '%s' to %s".formatted(kind, text, id);
+    }
+  }
+
+  private final Simulation sim;
+  private final MachineWatch watch;
+  private final char name;
+  private final SessionCore core;
+  private final List<Call> notRun = new ArrayList<>();
+  private final Map<Integer, Long> seen = new HashMap<>();
+  private final Map<String, String> watched = new TreeMap<>();
+  private int numbers;
+  private int open;
+  private boolean ticking;
+  long timeoutNanos = 30_000 * MS;
+
+  /** It does nothing before this time, as in a long pause of its process. */
+  long pausedUntil;
+
+  /**
+   * @param localBroker its reads go there; −1 for the leader
+   */
+  MachineCaller(Simulation sim, char name, int localBroker) {
+    this.sim = sim;
+    this.watch = sim.machines;
+    this.name = name;
+    this.core =
+        new SessionCore(
+            new SessionCore.Setup(MachineWatch.TOPIC, localBroker, name, watch.sessionNanos), this);
+  }
+
+  /** Makes random calls until the world is healed. */
+  void start(SeededRandom random) {
+    if (sim.faults.isHealed()) {
+      return;
+    }
+    timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
+    for (int i = random.below(3); i >= 0 && open < 12; i--) {
+      String id = "m" + random.below(MachineWatch.MACHINES);
+      String timer = " t" + random.below(2);
+      switch (random.below(16)) {
+        case 0, 1, 2 -> read(Kind.READ, id);
+        case 3, 4 -> read(Kind.READ_LOCAL, id);
+        case 5, 6, 7 -> command(id, "try", "");
+        case 8 -> command(id, "two", "");
+        case 9 -> command(id, "start", timer + " " + random.below(400));
+        case 10 -> command(id, random.oneOf(List.of("cancel", "clear", "throw")), timer);
+        case 11 -> command(id, "once", " k" + random.below(3));
+        default -> command(id, "add", "");
+      }
+    }
+    sim.clients.after(random.below(80 * MS), "a caller's turn", () -> start(random));
+  }
+
+  Call command(String id, String verb, String arguments) {
+    Call call = new Call(Kind.COMMANDS, id, verb + " " + name + ++numbers + arguments);
+    return submit(call, verb.equals("once") ? arguments.strip() : "", 0);
+  }
+
+  Call read(Kind kind, String id) {
+    return submit(new Call(kind, id, ""), "", 0);
+  }
+
+  void watch(String id, long position) {
+    Call call = new Call(Kind.WATCH, id, "");
+    watched.putIfAbsent(id, "nothing");
+    call.then =
+        () -> {
+          watched.compute(id, (same, old) -> call.reply == null ? old : call.reply);
+          sim.clients.after(
+              MS, "a watch goes on", () -> watch(id, Math.max(position, call.position)));
+        };
+    submit(call, "", position);
+  }
+
+  private Call submit(Call call, String key, long position) {
+    call.floor =
+        call.kind == Kind.READ_LOCAL
+            ? seen.getOrDefault(watch.partitionOf(call.id), 0L)
+            : watch.history(call.id).end();
+    open += call.kind == Kind.WATCH ? 0 : 1;
+    SessionCall.Callback callback =
+        new SessionCall.Callback() {
+          @Override
+          public void replied(ByteBuffer bytes, long at) {
+            MachineReply reply = MachineReply.decode(bytes);
+            call.position = at;
+            call.reply = reply.value() == null ? null : TagMachine.text(reply.value());
+            ended(call, reply.value() == null ? reply.error() : null, false);
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            if (sim.rules.repeatsAfter(error)) {
+              sim.clients.after(1, "again", () -> submit(call, key, position));
+            } else {
+              ended(call, error, outcomeUnknown);
+            }
+          }
+        };
+    ByteBuffer body = new MachineCall(call.id, key, TagMachine.payload(call.text)).encode();
+    core.submit(
+        new SessionCall(
+            call.kind,
+            count -> MachineCall.partitionOf(call.id, count),
+            body,
+            position,
+            timeoutNanos,
+            callback),
+        sim.now);
+    flush();
+    return call;
+  }
+
+  private void ended(Call call, ErrorCode error, boolean outcomeUnknown) {
+    open -= call.kind == Kind.WATCH ? 0 : 1;
+    call.error = error;
+    call.outcomeUnknown = outcomeUnknown;
+    sim.coverage.count(
+        "machine-"
+            + call.kind
+            + "-"
+            + (outcomeUnknown ? "unknown-" : "")
+            + (error == null ? "replied" : error));
+    if (error == null) {
+      check(call, watch.history(call.id));
+      seen.merge(watch.partitionOf(call.id), call.position, Math::max);
+    } else if (call.kind == Kind.COMMANDS && !outcomeUnknown) {
+      notRun.add(call);
+    }
+    call.then.run();
+  }
+
+  private void check(Call call, MachineHistory history) {
+    String state = call.reply.replace(TagMachine.REJECTED, "");
+    boolean hasEvent = call.kind == Kind.COMMANDS && state.equals(call.reply);
+    String ownState = hasEvent ? history.stateAfter(call.text.split(" ")[1]) : null;
+    boolean isRight;
+    if (hasEvent && (ownState != null || !call.text.startsWith("once"))) {
+      isRight = state.equals(ownState);
+    } else {
+      // The first command with an idempotency key may have run long ago.
+      isRight = history.had(call.id, state, hasEvent ? 0 : call.floor, call.position);
+    }
+    if (!isRight || call.position > history.end()) {
+      throw new Violation(
+          call.kind == Kind.COMMANDS ? "41" : "42",
+          "%s got '%s' at %d; it began at %d, and '%s' is committed at %d"
+              .formatted(
+                  call,
+                  call.reply,
+                  call.position,
+                  call.floor,
+                  history.stateOf(call.id),
+                  history.end()));
+    }
+    if (call.kind == Kind.COMMANDS && !hasEvent) {
+      notRun.add(call);
+    }
+  }
+
+  void checkFailedCommandsDidNotRun() {
+    for (Call call : notRun) {
+      if (watch.history(call.id).stateAfter(call.text.split(" ")[1]) != null) {
+        throw new Violation("41", call + " has run, although its result says otherwise");
+      }
+    }
+  }
+
+  /** Null when all calls have ended, and each watch has the newest state. */
+  String missing() {
+    for (Map.Entry<String, String> each : watched.entrySet()) {
+      String id = each.getKey();
+      if (watch.hasLeader(id) && !each.getValue().equals(watch.history(id).stateOf(id))) {
+        return "the watch of %s stays at '%s'".formatted(id, each.getValue());
+      }
+    }
+    return open == 0 ? null : "caller %s waits for %d results".formatted(name, open);
+  }
+
+  private void flush() {
+    if (sim.now >= pausedUntil) {
+      core.flush(sim.now);
+    }
+    if (!ticking) {
+      ticking = true;
+      sim.clients.after(
+          (open > 0 ? 20 : 100) * MS,
+          "a caller ticks",
+          () -> {
+            ticking = false;
+            if (sim.now >= pausedUntil) {
+              core.timePassed(sim.now);
+            }
+            flush();
+          });
+    }
+  }
+
+  @Override
+  public void send(int broker, long requestId, SessionRequest request) {
+    sim.askReplica(
+        0,
+        broker,
+        request,
+        response -> {
+          core.answered(requestId, (SessionResponse) response, sim.now);
+          flush();
+        });
+  }
+
+  @Override
+  public void describe() {
+    sim.clients.describe(
+        MachineWatch.TOPIC,
+        it -> {
+          if (sim.now >= pausedUntil) {
+            core.described(
+                new SessionCore.Described(
+                    it.error(), it.topicId(), it.maxBatchBytes(), it.partitions()),
+                sim.now);
+          }
+        });
+  }
+
+  @Override
+  public void seen(int partition, int partitions, long position) {}
+}

@@ -1,0 +1,402 @@
+package io.tidemark.simulation;
+
+import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.Header;
+import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.machine.core.MachineReply;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.ListOffsetsRequest;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.Response;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.standby.ReplicatedState;
+import io.tidemark.standby.StateLog;
+import io.tidemark.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/** Mistakes of the runtime of machines. Each is built in at the borders of the shipped cores. */
+final class MachineMutants {
+  private MachineMutants() {}
+
+  private static boolean isSession(Record record) {
+    return record.value() != null
+        && record.key().remaining() == 11
+        && record.key().getShort(0) == 0;
+  }
+
+  private static boolean isTimer(ByteBuffer key) {
+    return key.remaining() > 2 && key.get(0) == 0 && key.get(1) == 't';
+  }
+
+  private static char partOf(Record record) {
+    return record.headers().stream()
+        .filter(it -> it.key().equals("tidemark.snapshot"))
+        .map(it -> (char) it.value().get(0))
+        .findFirst()
+        .orElse('-');
+  }
+
+  private static Record withoutKeepFrom(Record it) {
+    List<Header> others =
+        it.headers().stream().filter(h -> !h.key().equals(KeepFrom.NAME)).toList();
+    return new Record(it.offset(), it.timestamp(), it.key(), it.value(), others);
+  }
+
+  private static ProduceRequest with(ProduceRequest request, List<Record> records) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    records.forEach(it -> batch.append(it.timestamp(), it.key(), it.value(), it.headers()));
+    return request.withBatches(batch.build(0, -1));
+  }
+
+  private static List<Record> recordsOf(ProduceRequest request) {
+    return RecordBatch.at(request.batches(), 0).records();
+  }
+
+  /** Writes other records than the leader has applied. */
+  private abstract static class Rewriting extends Rules {
+    abstract Record changed(Record record);
+
+    @Override
+    void standbyAsks(
+        StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
+      next.send(
+          request instanceof ProduceRequest it
+              ? with(it, recordsOf(it).stream().map(this::changed).toList())
+              : request,
+          answer);
+    }
+  }
+
+  /** The log does not say which commands of a session have run. */
+  static final class SessionForgotten extends Rewriting {
+    @Override
+    Record changed(Record it) {
+      if (!isSession(it)) {
+        return it;
+      }
+      ByteBuffer onlySecret = ByteBuffer.allocate(29).put(0, it.value(), 0, 9);
+      return new Record(it.offset(), it.timestamp(), it.key(), onlySecret, it.headers());
+    }
+  }
+
+  /** A session's record replaces those with replies that the client has not acknowledged. */
+  static final class RepliesCompacted extends Rewriting {
+    @Override
+    Record changed(Record it) {
+      return isSession(it) ? withoutKeepFrom(it) : it;
+    }
+  }
+
+  /** The cleaner keeps only the last event of a machine. */
+  static final class LatestPerKey extends Rewriting {
+    @Override
+    Record changed(Record it) {
+      return it.key().get(0) != 0 && partOf(it) == '-' ? withoutKeepFrom(it) : it;
+    }
+  }
+
+  /** The events go before their snapshot is complete. */
+  static final class FirstChunkReplaces extends Rewriting {
+    @Override
+    Record changed(Record it) {
+      return partOf(it) == 'b' ? withoutKeepFrom(it) : it;
+    }
+  }
+
+  /** The last chunk also replaces the other chunks, and the events between them. */
+  static final class EventsBetweenChunksLost extends Rewriting {
+    @Override
+    Record changed(Record it) {
+      return partOf(it) == 'e' ? withoutKeepFrom(it) : it;
+    }
+  }
+
+  /** The log does not say that a timer has ended. */
+  static final class FiredTimerKept extends Rewriting {
+    @Override
+    Record changed(Record it) {
+      ByteBuffer other = ByteBuffer.wrap(new byte[] {0, 't', '-'});
+      return isTimer(it.key()) && it.value() == null
+          ? new Record(it.offset(), it.timestamp(), other, null, List.of())
+          : it;
+    }
+  }
+
+  /** A reply is written after its events, in a batch of its own. */
+  static final class SessionInNextBatch extends Rules {
+    @Override
+    void standbyAsks(
+        StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
+      List<Record> records = request instanceof ProduceRequest it ? recordsOf(it) : List.of();
+      int last = records.size() - 1;
+      if (last < 1 || !isSession(records.get(last))) {
+        next.send(request, answer);
+        return;
+      }
+      ProduceRequest produce = (ProduceRequest) request;
+      next.send(
+          with(produce, records.subList(0, last)),
+          first -> {
+            if (first.error() != ErrorCode.NONE) {
+              answer.accept(first);
+              return;
+            }
+            next.send(
+                with(produce, records.subList(last, last + 1)),
+                second ->
+                    answer.accept(
+                        second.error() == ErrorCode.NONE
+                            ? first
+                            : produce.refused(ErrorCode.REQUEST_TIMED_OUT, "")));
+          });
+    }
+  }
+
+  /** Changes the answers that a standby gets. */
+  private abstract static class Answering extends Rules {
+    abstract Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response);
+
+    @Override
+    void standbyAsks(
+        StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
+      next.send(
+          request,
+          it -> answer.accept(it.error() == ErrorCode.NONE ? changed(standby, request, it) : it));
+    }
+  }
+
+  static final class ReadBeforeApply extends Answering {
+    @Override
+    Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response) {
+      return response instanceof ListOffsetsResponse it
+          ? ListOffsetsResponse.of(0, it.currentLeader())
+          : response;
+    }
+  }
+
+  /** A read gets the offset of the round before. */
+  static final class ReadJoinsOldRound extends Answering {
+    private final Map<StandbyShell, Response> rounds = new HashMap<>();
+
+    @Override
+    Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response) {
+      return response instanceof ListOffsetsResponse
+          ? Objects.requireNonNullElse(rounds.put(standby, response), response)
+          : response;
+    }
+  }
+
+  /** A new leader begins where it is, although records before its marker are not applied. */
+  static final class LeadsBeforeMarker extends Answering {
+    @Override
+    Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response) {
+      if (response instanceof ProduceResponse it
+          && recordsOf((ProduceRequest) request).get(0).key().remaining() == 3
+          && standby.host.applied() > 0) {
+        long before = Math.min(it.baseOffset(), standby.host.applied() - 1);
+        return new ProduceResponse(
+            it.error(), before, it.logStartOffset(), it.currentLeader(), "", -1);
+      }
+      return response;
+    }
+  }
+
+  /** A replica does not notice that it reads a cleaned log. */
+  static final class ReadWithinCleanedLog extends Answering {
+    @Override
+    Response changed(StandbyShell standby, ReplicaRequest<?> request, Response response) {
+      return response instanceof FetchResponse it ? it.with(FetchResponse.Cleaned.NONE) : response;
+    }
+  }
+
+  /** A replica that believes that it leads answers reads by itself. */
+  static final class ReadUnconfirmed extends Rules {
+    @Override
+    void standbyAsks(
+        StandbyShell standby, ReplicaRequest<?> request, Consumer<Response> answer, Next next) {
+      if (request instanceof ListOffsetsRequest
+          && standby.status != null
+          && standby.status.leads()) {
+        Response own =
+            ListOffsetsResponse.of(standby.host.applied(), FetchResponse.CurrentLeader.UNKNOWN);
+        standby.broker.node().after(1, Scheduler.Kind.LOCAL, own, () -> answer.accept(own));
+      } else {
+        next.send(request, answer);
+      }
+    }
+  }
+
+  /** A leader sends a rejection at once, from its own state. */
+  static final class RejectionNotLogged extends Rules {
+    @Override
+    void session(StandbyShell standby, SessionRequest request, Consumer<Response> answer) {
+      List<ByteBuffer> calls = Parts.split(request.calls());
+      List<ByteBuffer> states = new ArrayList<>();
+      if (calls.size() == 1
+          && StandardCharsets.UTF_8.decode(calls.get(0).duplicate()).toString().contains("try ")
+          && standby.status != null
+          && standby.status.leads()) {
+        standby.state.query(calls.get(0), states::add);
+      }
+      Payload state =
+          states.isEmpty() || states.get(0) == null
+              ? null
+              : MachineReply.decode(states.get(0)).value();
+      if (state == null || !TagMachine.rejects(TagMachine.text(state))) {
+        super.session(standby, request, answer);
+        return;
+      }
+      ByteBuffer rejection =
+          TagMachine.payload(TagMachine.REJECTED + TagMachine.text(state)).bytes();
+      ByteBuffer reply = new FieldWriter().number(0).text("text").rest(rejection).toBuffer();
+      answer.accept(SessionResponse.of(standby.host.applied(), List.of(reply)));
+    }
+  }
+
+  /** A client repeats the commands of an ended session in a new one. */
+  static final class EndedSessionReopened extends Rules {
+    @Override
+    boolean repeatsAfter(ErrorCode error) {
+      return error == ErrorCode.SESSION_ENDED;
+    }
+  }
+
+  /** Passes all calls on to the state, and knows what is appended but not applied. */
+  private static class Wrapped implements ReplicatedState {
+    record Appended(Record record, Object attachment) {}
+
+    final ReplicatedState state;
+    final Deque<Appended> uncommitted = new ArrayDeque<>();
+
+    Wrapped(ReplicatedState state) {
+      this.state = state;
+    }
+
+    @Override
+    public void apply(Record record, Object attachment) {
+      uncommitted.poll();
+      state.apply(record, attachment);
+    }
+
+    @Override
+    public void lead(StateLog log) {
+      state.lead(
+          (StateLog)
+              java.lang.reflect.Proxy.newProxyInstance(
+                  StateLog.class.getClassLoader(),
+                  new Class<?>[] {StateLog.class},
+                  (proxy, method, it) -> {
+                    Object result = method.invoke(log, it);
+                    if (method.getName().equals("append")) {
+                      Record record =
+                          new Record(
+                              (Long) result, 0, (ByteBuffer) it[0], (ByteBuffer) it[1], List.of());
+                      uncommitted.add(new Appended(record, it[3]));
+                    }
+                    return result;
+                  }));
+    }
+
+    void applyUncommitted() {
+      List.copyOf(uncommitted).stream()
+          .filter(it -> it.attachment() != null)
+          .forEach(it -> state.apply(it.record(), it.attachment()));
+    }
+
+    @Override
+    public void stepDown() {
+      uncommitted.clear();
+      state.stepDown();
+    }
+
+    @Override
+    public ByteBuffer command(ByteBuffer command) {
+      return state.command(command);
+    }
+
+    @Override
+    public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+      state.query(query, answer);
+    }
+
+    @Override
+    public Runnable watch(ByteBuffer query, long offset, Runnable changed) {
+      return state.watch(query, offset, changed);
+    }
+
+    @Override
+    public void afterApply() {
+      state.afterApply();
+    }
+
+    @Override
+    public void timePassed() {
+      state.timePassed();
+    }
+
+    @Override
+    public Object status() {
+      return state.status();
+    }
+  }
+
+  static final class UncommittedStateKept extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public void stepDown() {
+          applyUncommitted();
+          super.stepDown();
+        }
+      };
+    }
+  }
+
+  static final class ReadSeesUncommitted extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
+          applyUncommitted();
+          super.query(query, answer);
+        }
+      };
+    }
+  }
+
+  /** A new leader has only the timers that it has started itself. */
+  static final class TimersNotRestarted extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public void apply(Record record, Object attachment) {
+          if (!isTimer(record.key()) || record.value() == null) {
+            super.apply(record, attachment);
+          }
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,522 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.protocol.CompactRequest;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
+import io.tidemark.protocol.ReadStreamRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
+import io.tidemark.record.RecordBatch;
+import io.tidemark.simulation.MachineCaller.Call;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The scenarios of docs/internals/protocol.md for machines, on three simulated nodes with the real
+ * cleaner. The callers check each result against the committed log.
+ */
+class MachineScenariosTest {
+  private static final String ID = "m0";
+
+  private Simulation sim;
+  private MachineCaller caller;
+  private PartitionId partition;
+
+  private void start(Mutant mutant, Consumer<MachineWatch> settings) {
+    sim =
+        new Simulation(
+            new Simulation.Setup(
+                1, Profile.SCRIPTED_MACHINES, mutant, Simulation.FaultFilter.ALL, null),
+            new Coverage());
+    settings.accept(sim.machines);
+    sim.nodes().forEach(Node::start);
+    sim.clients.start();
+    partition = sim.machines.partition(0);
+    caller = sim.machines.newCaller('a', -1);
+    await(caller.command(ID, "add", ""));
+    pass(2_000);
+  }
+
+  private void start() {
+    start(Mutant.NONE, machines -> {});
+  }
+
+  private Call await(Call call) {
+    sim.machines.until(call::hasEnded);
+    return call;
+  }
+
+  private void pass(long millis) {
+    long end = sim.now + millis * MS;
+    sim.machines.until(() -> sim.now >= end);
+  }
+
+  private PartitionState state() {
+    return sim.invariants.image().partition(partition);
+  }
+
+  private Node leader() {
+    return sim.node(state().leader());
+  }
+
+  private Node follower() {
+    return sim.node(
+        state().replicas().stream().filter(it -> it != state().leader()).findFirst().orElseThrow());
+  }
+
+  private String committed() {
+    return sim.machines.history(ID).stateOf(ID);
+  }
+
+  private MachinesStatus statusOn(Node node) {
+    return (MachinesStatus) node.broker().standby(partition).status.state();
+  }
+
+  private void addMany(MachineCaller by, int count) {
+    for (int i = 0; i < count; i++) {
+      await(by.command(ID, "add", ""));
+    }
+  }
+
+  /** The replicas go on, but their standbys get no more than the answer to their last fetch. */
+  private void holdStandbysBack() {
+    sim.network.hold(it -> it instanceof FetchRequest fetch && !fetch.isFromReplica());
+  }
+
+  private void loseReplies() {
+    sim.network.hold(SessionResponse.class::isInstance);
+  }
+
+  /** Waits for replies that are on their way, so that they are lost, too. */
+  private void dropHeld() {
+    pass(20);
+    sim.network.held.clear();
+    sim.network.release();
+  }
+
+  private void clean(Node node) {
+    pass(1_200);
+    List<ReplicaResponse> done = new ArrayList<>();
+    sim.askReplica(0, node.id, new CompactRequest(partition, -1), done::add);
+    sim.machines.until(() -> !done.isEmpty());
+    assertEquals(ErrorCode.NONE, done.get(0).error());
+  }
+
+  private void restart(Node node) {
+    node.crash();
+    node.start();
+    pass(3_000);
+  }
+
+  /** Each node loads its machines again from a cleaned log, and each one loses the leadership. */
+  private void cleanAndRestartAll() {
+    sim.nodes().forEach(this::clean);
+    sim.nodes().forEach(this::restart);
+  }
+
+  private void assertCaught(Mutant mutant, Consumer<Mutant> scenario) {
+    scenario.accept(Mutant.NONE);
+    sim.machines.atRest();
+    assertThrows(
+        Violation.class,
+        () -> {
+          scenario.accept(mutant);
+          sim.machines.atRest();
+        });
+    sim = null;
+  }
+
+  @AfterEach
+  void allReplicasAgree() {
+    if (sim != null) {
+      dropHeld();
+      sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
+      pass(5_000);
+      sim.machines.atRest();
+    }
+  }
+
+  @Test
+  void m01_a_command_runs_once_when_its_reply_is_lost_and_the_leader_dies() {
+    start();
+    loseReplies();
+    Call call = caller.command(ID, "add", "");
+    sim.machines.until(() -> committed().equals("a1,a2,"));
+
+    leader().crash();
+    dropHeld();
+
+    assertEquals("a1,a2,", await(call).reply);
+    assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  @Test
+  void m02_lost_replies_outlast_a_snapshot_a_cleaning_and_a_restart_of_each_node() {
+    assertCaught(
+        Mutant.REPLIES_COMPACTED,
+        mutant -> {
+          start(mutant, machines -> {});
+          loseReplies();
+          Call first = caller.command(ID, "add", "");
+          Call second = caller.command(ID, "add", "");
+          sim.machines.until(() -> committed().equals("a1,a2,a3,"));
+          caller.pausedUntil = Long.MAX_VALUE;
+          dropHeld();
+          addMany(sim.machines.newCaller('b', -1), 10);
+          assertTrue(statusOn(leader()).snapshots() > 0);
+
+          cleanAndRestartAll();
+          caller.pausedUntil = 0;
+
+          assertEquals("a1,a2,", await(first).reply);
+          assertEquals("a1,a2,a3,", await(second).reply);
+        });
+  }
+
+  private void leaderWakesUp(Mutant mutant) {
+    start(mutant, machines -> {});
+    Node old = leader();
+    MachineCaller reader = sim.machines.newCaller('r', old.id);
+    await(reader.read(Kind.READ, ID));
+    await(caller.command(ID, "throw", ""));
+    old.pausedUntil = sim.now + 3_000 * MS;
+    sim.network.isolate(old.id, 5_000 * MS);
+    caller.pausedUntil = old.pausedUntil - MS;
+    reader.pausedUntil = caller.pausedUntil;
+    sim.machines.until(() -> leader() != old);
+    await(sim.machines.newCaller('b', -1).command(ID, "add", ""));
+    sim.machines.until(() -> sim.now >= caller.pausedUntil);
+
+    // The old leader's state would reject this command, and the true one does not.
+    Call command = caller.command(ID, "try", "");
+    Call read = reader.read(Kind.READ, ID);
+
+    assertEquals("a1,b1,a3,", await(command).reply);
+    assertTrue(await(read).reply.startsWith("a1,b1,"));
+    pass(6_000);
+  }
+
+  @Test
+  void m03_a_suspended_leader_wakes_up_and_gives_no_rejection() {
+    assertCaught(Mutant.REJECTION_NOT_LOGGED, this::leaderWakesUp);
+  }
+
+  @Test
+  void m03_a_suspended_leader_wakes_up_and_answers_no_read() {
+    assertCaught(Mutant.READ_UNCONFIRMED, this::leaderWakesUp);
+  }
+
+  private void followerIsBehind(Mutant mutant) {
+    start(mutant, machines -> {});
+    MachineCaller reader = sim.machines.newCaller('r', follower().id);
+    await(reader.read(Kind.READ, ID));
+    holdStandbysBack();
+    addMany(caller, 3);
+
+    Call read = reader.read(Kind.READ, ID);
+    pass(100);
+    sim.network.release();
+
+    assertEquals("a1,a2,a3,a4,", await(read).reply);
+  }
+
+  @Test
+  void a_read_on_a_follower_waits_until_that_has_applied_the_latest_offset() {
+    assertCaught(Mutant.READ_BEFORE_APPLY, this::followerIsBehind);
+    assertCaught(Mutant.READ_JOINS_OLD_ROUND, this::followerIsBehind);
+  }
+
+  @Test
+  void a_new_leader_serves_only_after_it_has_applied_all_records_before_its_marker() {
+    assertCaught(
+        Mutant.LEADS_BEFORE_MARKER,
+        mutant -> {
+          start(mutant, machines -> {});
+          holdStandbysBack();
+          addMany(caller, 3);
+          Node old = leader();
+
+          old.crash();
+          Call call = sim.machines.newCaller('b', -1).command(ID, "add", "");
+          Call retried = caller.command(ID, "add", "");
+          pass(3_000);
+          sim.network.release();
+          old.start();
+
+          await(call);
+          await(retried);
+          pass(3_000);
+        });
+  }
+
+  @Test
+  void a_query_that_waits_for_its_machine_to_load_never_sees_half_of_a_command() {
+    start(Mutant.NONE, machines -> machines.settings = machines.settings.withMaxInMemory(1));
+    await(caller.command("m1", "add", ""));
+    await(caller.command(ID, "add", ""));
+    MachineCaller reader = sim.machines.newCaller('r', -1);
+    await(reader.read(Kind.READ_LOCAL, ID));
+    sim.network.hold(it -> it instanceof ProduceRequest || it instanceof ReadStreamRequest);
+    // The first command makes the machine leave the heap while the second one is uncommitted.
+    caller.command("m2", "add", "");
+    pass(20);
+    Call both = caller.command(ID, "two", "");
+    pass(20);
+    sim.network.held.remove(0).run();
+    pass(20);
+
+    Call read = reader.read(Kind.READ_LOCAL, ID);
+    pass(20);
+    sim.network.held.remove(0).run();
+
+    assertEquals(await(both).reply, await(read).reply);
+    sim.network.release();
+  }
+
+  @Test
+  void m04_a_rejected_command_stays_rejected_when_it_is_retried_after_its_successor() {
+    start();
+    loseReplies();
+    Call rejected = caller.command(ID, "try", "");
+    Call next = caller.command(ID, "add", "");
+    sim.machines.until(() -> committed().equals("a1,a3,"));
+
+    leader().crash();
+    dropHeld();
+
+    assertEquals(TagMachine.REJECTED + "a1,", await(rejected).reply);
+    assertEquals("a1,a3,", await(next).reply);
+  }
+
+  @Test
+  void m05_a_session_that_ends_during_a_retry_gives_an_unknown_outcome() {
+    assertCaught(
+        Mutant.ENDED_SESSION_REOPENED,
+        mutant -> {
+          start(mutant, machines -> machines.sessionNanos = 2_000 * MS);
+          loseReplies();
+          Call call = caller.command(ID, "add", "");
+          sim.machines.until(() -> committed().equals("a1,a2,"));
+          caller.pausedUntil = sim.now + 3_000 * MS;
+          dropHeld();
+
+          assertEquals(ErrorCode.SESSION_ENDED, await(call).error);
+          assertTrue(call.outcomeUnknown);
+          assertEquals("a1,a2,a3,", await(caller.command(ID, "add", "")).reply);
+        });
+  }
+
+  @Test
+  void a_command_after_a_long_pause_opens_a_new_session_and_runs() {
+    start(Mutant.NONE, machines -> machines.sessionNanos = 2_000 * MS);
+    caller.pausedUntil = sim.now + 3_000 * MS;
+    pass(3_000);
+    assertEquals(0, leader().broker().standby(partition).status.sessions());
+
+    assertEquals("a1,a2,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  private static boolean hasChunk(Object message) {
+    return message instanceof ProduceRequest it
+        && RecordBatch.at(it.batches(), 0).records().stream()
+            .flatMap(record -> record.headers().stream())
+            .anyMatch(header -> header.key().endsWith("snapshot") && header.value().get(0) == 'e');
+  }
+
+  @Test
+  void m06_no_event_is_lost_when_the_leader_dies_between_two_chunks() {
+    assertCaught(
+        Mutant.FIRST_CHUNK_REPLACES,
+        mutant -> {
+          start(mutant, machines -> machines.settings = machines.settings.withSnapshots(400, 6));
+          sim.network.hold(MachineScenariosTest::hasChunk);
+          while (sim.network.held.isEmpty()) {
+            caller.command(ID, "add", "");
+            pass(100);
+          }
+          Node old = leader();
+
+          old.crash();
+          dropHeld();
+          old.start();
+          pass(3_000);
+          cleanAndRestartAll();
+
+          assertEquals(0, sim.nodes().stream().mapToLong(it -> statusOn(it).snapshots()).sum());
+        });
+  }
+
+  @Test
+  void m07_an_empty_replica_shows_only_whole_states_while_it_loads_and_the_cleaner_runs() {
+    start(Mutant.NONE, MachineWatch::fetchOneBatchAtATime);
+    addMany(caller, 30);
+    sim.nodes().forEach(this::clean);
+    Node empty = follower();
+    MachineCaller reader = sim.machines.newCaller('r', empty.id);
+
+    empty.crash();
+    empty.remove(partition);
+    empty.start();
+    for (int i = 0; i < 100; i++) {
+      caller.command(ID, "two", "");
+      reader.read(Kind.READ_LOCAL, ID);
+      sim.nodes()
+          .forEach(it -> sim.askReplica(0, it.id, new CompactRequest(partition, -1), any -> {}));
+      pass(30);
+    }
+
+    assertTrue(empty.log(partition).state().cleaning().highWatermark() > 0);
+  }
+
+  @Test
+  void a_replica_that_was_away_loads_again_after_a_deletion_has_expired() {
+    assertCaught(
+        Mutant.READ_WITHIN_CLEANED_LOG,
+        mutant -> {
+          start(mutant, machines -> {});
+          Node away = follower();
+          sim.network.isolate(away.id, 15_000 * MS);
+          await(caller.command(ID, "clear", ""));
+          for (int i = 0; i < 3; i++) {
+            clean(leader());
+          }
+          assertTrue(
+              leader().log(partition).state().cleaning().range().tombstonesRemovedBelow() > 0);
+
+          pass(20_000);
+        });
+  }
+
+  @Test
+  void m08_a_timer_that_is_due_during_a_fail_over_fires_once_and_never_early() {
+    start();
+    long started = sim.now;
+    await(caller.command(ID, "start", " t 500"));
+    pass(450);
+
+    leader().crash();
+    sim.machines.until(() -> committed().endsWith("fa2,"));
+
+    assertTrue(sim.now - started >= 950 * MS);
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
+    cleanAndRestartAll();
+    assertEquals("a1,a2,fa2,", committed());
+  }
+
+  private void upgrade(Node node) {
+    sim.machines.versions.put(node.id, 2);
+    restart(node);
+  }
+
+  @Test
+  void m09_an_old_follower_that_meets_a_new_event_serves_only_its_other_machines() {
+    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
+    Node old = sim.node(state().replicas().get(1));
+    List<Node> others = sim.nodes().stream().filter(it -> it != old).toList();
+    others.forEach(this::upgrade);
+    sim.machines.until(() -> leader() != old);
+    await(caller.command(ID, "new", ""));
+    pass(1_000);
+    assertTrue(statusOn(old).problems().get(ID).contains("no handler for this event"));
+    assertEquals(
+        "a1,a2,", await(sim.machines.newCaller('r', old.id).read(Kind.READ_LOCAL, ID)).reply);
+
+    // The controller prefers the other follower, and has no choice when that hands over, too.
+    Node first = leader();
+    first.broker().leave();
+    sim.machines.until(() -> leader() != first);
+    assertNotEquals(old, leader());
+    sim.machines.until(() -> !first.isUp() || state().isr().size() == 2);
+    pass(5_000);
+    sim.clients.askController(
+        new ControllerRequest.AlterPartitionReassignment(MachineWatch.TOPIC, 0, List.of(old.id)),
+        any -> {});
+    sim.machines.until(() -> state().leader() == old.id);
+    pass(1_000);
+
+    Call failed = await(caller.command(ID, "add", ""));
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, failed.error);
+    assertEquals("a4,", await(caller.command("m1", "add", "")).reply);
+    upgrade(old);
+    assertEquals("a1,a2,a5,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  @Test
+  void the_version_rises_when_all_replicas_have_it_and_never_falls() {
+    start();
+    sim.nodes().subList(0, 2).forEach(this::upgrade);
+    assertTrue(await(caller.command(ID, "guarded", "")).reply.startsWith(TagMachine.REJECTED));
+
+    upgrade(sim.node(3));
+    assertEquals("a1,a3,", await(caller.command(ID, "guarded", "")).reply);
+
+    sim.nodes().forEach(this::clean);
+    follower().crash();
+    leader().crash();
+    sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
+    assertEquals("a1,a3,a4,", await(caller.command(ID, "guarded", "")).reply);
+  }
+
+  @Test
+  void m11_the_leadership_returns_to_its_preferred_node_only_when_that_has_loaded() {
+    start();
+    Node preferred = sim.node(state().replicas().get(0));
+    preferred.crash();
+    sim.machines.until(() -> state().leader() >= 0 && leader() != preferred);
+    await(caller.command(ID, "add", ""));
+
+    holdStandbysBack();
+    preferred.start();
+    sim.machines.until(() -> state().isr().size() == 3);
+    pass(5_000);
+    assertNotEquals(preferred, leader());
+
+    sim.network.release();
+    sim.machines.until(() -> leader() == preferred);
+  }
+
+  @Test
+  void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
+    start();
+    await(caller.command(ID, "start", " t 10300"));
+    long due = sim.now + 10_300 * MS;
+    pass(2_000);
+    List<StandbyShell> all =
+        sim.nodes().stream().map(it -> it.broker().standby(partition)).toList();
+    all.forEach(it -> it.ticks = 0);
+
+    pass(5_000);
+    all.forEach(it -> assertTrue(it.ticks <= 6, it.ticks + " ticks"));
+
+    sim.machines.until(() -> committed().endsWith("fa2,"));
+    assertTrue(sim.now - due < 100 * MS);
+  }
+
+  @Test
+  void a_lone_command_takes_one_append_and_a_read_none() {
+    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT);
+    int before = leader().log(partition).batches().size();
+
+    await(caller.command(ID, "start", " t 1"));
+    assertEquals(before + 1, leader().log(partition).batches().size());
+    pass(1_000);
+    await(caller.read(Kind.READ, ID));
+    assertEquals(before + 2, leader().log(partition).batches().size());
+  }
+}

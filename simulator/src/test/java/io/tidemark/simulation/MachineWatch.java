@@ -1,0 +1,194 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineReply;
+import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.protocol.FetchRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.standby.StandbyStatus;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The machines of a simulation: their settings, their callers, and invariants 40 to 44. */
+final class MachineWatch {
+  static final String TOPIC = TopicName.MACHINES + "tags";
+  static final int MACHINES = 4;
+
+  private final Simulation sim;
+  private final Map<Integer, MachineHistory> histories = new HashMap<>();
+  private final List<MachineCaller> callers = new ArrayList<>();
+
+  /** The version of each node's code from its next start on; 1 by default. */
+  final Map<Integer, Integer> versions = new HashMap<>();
+
+  /** So small that snapshots need chunks, and machines leave the heap. */
+  MachineSettings settings = MachineSettings.DEFAULT.withSnapshots(150, 12);
+
+  long sessionNanos = 60_000 * MS;
+  private int fetchBytes = 1 << 20;
+
+  MachineWatch(Simulation sim) {
+    this.sim = sim;
+  }
+
+  void start(SeededRandom random) {
+    sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
+    fetchBytes = random.oneOf(List.of(1, 1 << 20));
+    settings =
+        settings
+            .withSnapshots(150, random.oneOf(List.of(12, 12, 1_000)))
+            .withMaxInMemory(random.oneOf(List.of(1, MACHINES)));
+    for (char name = 'a'; name <= 'c'; name++) {
+      newCaller(name, name == 'a' ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+    }
+    callers.get(1).watch("m0", 0);
+  }
+
+  MachineCaller newCaller(char name, int localBroker) {
+    callers.add(new MachineCaller(sim, name, localBroker));
+    return callers.get(callers.size() - 1);
+  }
+
+  TagMachine logicOn(Node node) {
+    return new TagMachine(settings.withVersion(versions.getOrDefault(node.id, 1)));
+  }
+
+  void fetchOneBatchAtATime() {
+    fetchBytes = 1;
+  }
+
+  /** A simulated log is so short that one fetch would otherwise load all of it. */
+  ReplicaRequest<?> limited(ReplicaRequest<?> request) {
+    return request instanceof FetchRequest it
+        ? FetchRequest.reader(
+            it.partition(), it.leaderEpoch(), it.fetchOffset(), it.maxWaitMs(), fetchBytes)
+        : request;
+  }
+
+  int partitionOf(String id) {
+    return MachineCall.partitionOf(id, sim.shape.topics().get(0).partitions());
+  }
+
+  PartitionId partition(int number) {
+    return new PartitionId(sim.clients.topicId(TOPIC), number);
+  }
+
+  MachineHistory history(String id) {
+    return histories
+        .computeIfAbsent(
+            partitionOf(id),
+            it -> new MachineHistory(sim.invariants.partition(partition(it)).oracle()))
+        .update();
+  }
+
+  boolean hasLeader(String id) {
+    // Faults can delay the topic's creation until the cluster has healed.
+    var state = sim.invariants.image().partition(partition(partitionOf(id)));
+    return state != null && state.leader() >= 0;
+  }
+
+  /** Invariant 43, for replicas with the same code. */
+  void ticked(Node node, StandbyStatus status) {
+    MachinesStatus machines = (MachinesStatus) status.state();
+    if (machines.divergences() > 0) {
+      throw new Violation("43", "%s has diverged: %s".formatted(node, machines.problems()));
+    }
+    if (machines.inMemory() > settings.maxInMemory()) {
+      throw new Violation(
+          "43", "%s has %d machines in its heap".formatted(node, machines.inMemory()));
+    }
+    if (machines.inMemory() < machines.machines()) {
+      sim.coverage.count("machine-evicted");
+    }
+  }
+
+  private static Stream<String> ids() {
+    return IntStream.range(0, MACHINES).mapToObj(it -> "m" + it);
+  }
+
+  /** Invariant 44: after healing all calls end, all timers fire, and all standbys are loaded. */
+  String missing() {
+    for (String id : ids().filter(this::hasLeader).toList()) {
+      MachineHistory history = history(id);
+      PartitionId partition = partition(partitionOf(id));
+      if (!history.openTimers().isEmpty()) {
+        return "these timers have not fired: " + history.openTimers();
+      }
+      for (int replica : sim.invariants.image().partition(partition).replicas()) {
+        StandbyShell standby = sim.node(replica).broker().standby(partition);
+        if (standby == null || !standby.isLoaded() || standby.host.applied() < history.end()) {
+          return "%s has not loaded %s: %s"
+              .formatted(sim.node(replica), partition, standby == null ? null : standby.status);
+        }
+      }
+    }
+    return callers.stream()
+        .map(MachineCaller::missing)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Each replica has the committed state of each machine, and each machine runs a command. */
+  void atRest() {
+    if (!sim.profile.hasMachines()) {
+      return;
+    }
+    MachineCaller last = newCaller('z', -1);
+    for (String id : ids().filter(this::hasLeader).toList()) {
+      PartitionId partition = partition(partitionOf(id));
+      long end = history(id).end();
+      until(
+          () ->
+              sim.nodes().stream()
+                  .map(it -> it.broker().standby(partition))
+                  .allMatch(it -> it == null || it.host.applied() >= end));
+      for (int replica : sim.invariants.image().partition(partition).replicas()) {
+        List<ByteBuffer> answers = new ArrayList<>();
+        ByteBuffer query = new MachineCall(id, "", TagMachine.payload("")).encode();
+        sim.node(replica).broker().standby(partition).state.query(query, answers::add);
+        until(() -> !answers.isEmpty());
+        Payload state = answers.get(0) == null ? null : MachineReply.decode(answers.get(0)).value();
+        if (state == null || !TagMachine.text(state).equals(history(id).stateOf(id))) {
+          throw new Violation(
+              "43",
+              "%s has '%s' for %s, but '%s' is committed"
+                  .formatted(
+                      sim.node(replica),
+                      state == null ? null : TagMachine.text(state),
+                      id,
+                      history(id).stateOf(id)));
+        }
+      }
+      MachineCaller.Call probe = last.command(id, "add", "");
+      until(probe::hasEnded);
+      if (probe.error != null) {
+        throw new Violation("44", "%s failed after healing: %s".formatted(probe, probe.error));
+      }
+    }
+    callers.forEach(MachineCaller::checkFailedCommandsDidNotRun);
+  }
+
+  void until(BooleanSupplier condition) {
+    long end = sim.now + Simulation.TIMEOUT;
+    while (!condition.getAsBoolean()) {
+      if (sim.now > end) {
+        throw new Violation("44", "the machines do not get there: " + missing());
+      }
+      sim.step();
+    }
+  }
+}

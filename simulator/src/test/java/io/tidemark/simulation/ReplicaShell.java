@@ -1,0 +1,355 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.broker.BrokerInput;
+import io.tidemark.catalog.RestoredLog;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
+import io.tidemark.log.LogState;
+import io.tidemark.protocol.ListOffsetsResponse;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.ReplicaRequest;
+import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest;
+import io.tidemark.record.Record;
+import io.tidemark.record.RecordBatches;
+import io.tidemark.replica.PendingRequests;
+import io.tidemark.replica.ReplicaCore;
+import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.simulation.Scheduler.Kind;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** One replica in a process: does what its core wants done, as the actor around it does. */
+final class ReplicaShell {
+  final Node node;
+  final PartitionId partition;
+  final SimulatedLog log;
+  private final Simulation sim;
+  private final BrokerShell broker;
+  private final ReplicaCore core;
+  private final Alarm alarm;
+  private final PendingRequests pendingRequests = new PendingRequests();
+  private final Map<Long, Runnable> refusals = new TreeMap<>();
+  private boolean stopped;
+  private RestoredLog restored;
+  private final CleanerShell cleaner = new CleanerShell(this);
+  private final ArchiveShell archive;
+
+  /** What the invariants saw of it last. */
+  final Seen seen = new Seen();
+
+  /** A replica as it was after its last step. */
+  static final class Seen {
+    int leaderEpoch = -1;
+    boolean leads;
+    long highWatermark;
+    long stableAt;
+    long stable;
+    long logSequence = -1;
+
+    /** The log when invariants 21 to 23 last looked at it. */
+    LogState cleaned = LogState.EMPTY;
+  }
+
+  ReplicaShell(BrokerShell broker, PartitionId partition) {
+    this.broker = broker;
+    this.node = broker.node();
+    this.sim = node.sim;
+    this.partition = partition;
+    this.log = node.logOrNew(partition);
+    this.archive = new ArchiveShell(this);
+    this.core =
+        sim.profile.archives()
+            ? new ReplicaCore(
+                node.id,
+                partition,
+                sim.shape.replication(),
+                broker.throttle(),
+                sim.archive.settings())
+            : sim.rules.replica(node.id, partition, sim.shape.replication(), broker.throttle());
+    this.alarm = new Alarm(node, partition, () -> give(new ReplicaInput.TimePassed()));
+  }
+
+  void start() {
+    node.after(sim.random.below(3 * MS), Kind.LOCAL, "recovered", this::recovered);
+    checkRetention();
+  }
+
+  private void recovered() {
+    if (node.isDamaged(partition)) {
+      sim.coverage.count("recovery-failed");
+      fail();
+    } else if (!stopped) {
+      broker.replicaRecovered(this);
+      give(new ReplicaInput.LogRecovered(sim.rules.reported(log.state())));
+    }
+  }
+
+  private void checkRetention() {
+    if (!sim.shape.hasRetention() || sim.faults.isHealed()) {
+      return;
+    }
+    node.after(
+        ClusterTopology.RETENTION_CHECK_MS * MS,
+        Kind.LOCAL,
+        "retention",
+        () -> {
+          if (core.checksRetention()) {
+            retain();
+          }
+          checkRetention();
+        });
+  }
+
+  private void readBackup(ReplicaEffect.ReadBackup read) {
+    if (read.begins() != null) {
+      restored = new RestoredLog(sim.backups.catalogs(true), read.begins(), partition);
+    }
+    ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
+    if (result.lost()) {
+      throw new Violation("26", "%s cannot restore %s: %s".formatted(node, log, result.failure()));
+    } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
+      sim.coverage.count("restored-from-trailer");
+    } else if (read.log().isHalfCopied()) {
+      sim.coverage.count("restored-from-base");
+    }
+    node.after(sim.backups.storeDelay(), Kind.DISK, "the backup is read", () -> give(result));
+  }
+
+  private void retain() {
+    give(new ReplicaInput.CheckRetention(sim.now / MS, node.fullUntil > sim.now));
+  }
+
+  ReplicaCore core() {
+    return core;
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  void stop() {
+    stopped = true;
+    if (sim.profile.compacts()) {
+      core.close();
+    }
+    refusals.values().forEach(Runnable::run);
+    refusals.clear();
+  }
+
+  void give(ReplicaInput input) {
+    if (!stopped && broker.isAlive()) {
+      sim.rules.input(this, input);
+    }
+  }
+
+  /** The core takes the input, and what it wants is done. */
+  void step(ReplicaInput input) {
+    long now = node.clock();
+    if (sim.profile.archives()) {
+      sim.archive.receives(this, input);
+    }
+    List<ReplicaEffect> effects = core.on(input, now);
+    sim.compaction.stepped(this);
+    sim.invariants.replicaStepped(this);
+    sim.transactions.stepped(this);
+    for (ReplicaEffect effect : effects) {
+      sim.covering.replica(this, input, effect);
+      sim.rules.effect(this, effect);
+    }
+    alarm.set(core.nextDeadline(now));
+  }
+
+  /** A request; its answer goes to {@code requester}. */
+  void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    if (request instanceof SessionRequest call) {
+      StandbyShell standby = broker.standby(call.partition());
+      if (standby == null) {
+        requester.accept(call.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "no standby"));
+      } else {
+        sim.rules.session(standby, call, it -> requester.accept((ReplicaResponse) it));
+      }
+      return;
+    }
+    long token = pendingRequests.remember(requester);
+    give(new ReplicaInput.Asked(token, request, false, sim.now / MS));
+  }
+
+  /** A request of a coordinator in this process. It is answered even if the replica stops. */
+  void askedInternally(ReplicaRequest<?> request, Consumer<ReplicaResponse> requester) {
+    long token = pendingRequests.remember(requester);
+    refusals.put(
+        token,
+        () -> requester.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
+    give(new ReplicaInput.Asked(token, request, true, sim.now / MS + sim.wallClockJumpMs));
+  }
+
+  void perform(ReplicaEffect effect) {
+    if (effect instanceof ReplicaEffect.Persist persist) {
+      persist(persist.event());
+    } else if (effect instanceof ReplicaEffect.Send send) {
+      ask(send);
+    } else if (effect instanceof ReplicaEffect.UseArchive use) {
+      archive.run(use.task());
+    } else if (effect instanceof ReplicaEffect.ReadBackup read) {
+      readBackup(read);
+    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
+      archive.run(read);
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read && read.isRemote()) {
+      answer(read.token(), archive.read(read));
+    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
+      // After the faults all reads succeed: the other checks must not wait for a record that is
+      // lost.
+      if (!sim.faults.isHealed()
+          && log.unreadable().stream()
+              .anyMatch(it -> it.base() <= read.from() && read.from() < it.end())) {
+        answer(read.token(), read.failed(ErrorCode.KAFKA_STORAGE_ERROR));
+        return;
+      }
+      ByteBuffer records = log.read(read.from(), read.limit(), read.maxBytes());
+      answer(read.token(), read.answerWith(records));
+      if (read.throttled()) {
+        int sent = records.remaining();
+        if (sent > 0) {
+          long rate = sim.shape.throttleBytes();
+          sim.throttledUntil =
+              Math.max(sim.throttledUntil, sim.now)
+                  + (rate == 0 ? 0 : sent * 1_000_000_000L / rate);
+        }
+        node.after(1, Kind.LOCAL, "sent", () -> give(new ReplicaInput.RecordsSent(sent)));
+      }
+    } else if (effect instanceof ReplicaEffect.Answer answer) {
+      answer(answer.token(), answer.response());
+    } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
+      answer(
+          find.token(), find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find));
+    } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
+      answer(walk.token(), walked(walk));
+    } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
+      broker.proposeIsr(this, propose);
+    } else if (effect instanceof ReplicaEffect.Forward forward) {
+      broker.coordinators.ask(
+          forward.request(), it -> answer(forward.token(), (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.Verify verify) {
+      broker.coordinators.ask(verify.request(), it -> verified(verify, (ReplicaResponse) it));
+    } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
+      broker.give(new BrokerInput.DiskIsSlow());
+    } else if (effect instanceof ReplicaEffect.CheckRetention) {
+      node.after(1, Kind.LOCAL, "retention", this::retain);
+    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
+      cleaner.check();
+    } else if (effect instanceof ReplicaEffect.Clean clean) {
+      cleaner.clean(clean.cleaner());
+    } else if (effect instanceof ReplicaEffect.Report report) {
+      if (sim.trace.isLive()) {
+        sim.trace.note(node + " " + partition.partition() + ": " + report.message());
+      }
+    } else {
+      throw new IllegalArgumentException("unknown effect " + effect);
+    }
+  }
+
+  void verified(ReplicaEffect.Verify verify, ReplicaResponse response) {
+    ReplicaInput answer = new ReplicaInput.Answered(verify.requestId(), response);
+    if (!sim.network.holds(answer, () -> give(answer))) {
+      node.after(1, Kind.LOCAL, response, () -> give(answer));
+    }
+  }
+
+  private ReadStreamResponse walked(ReplicaEffect.WalkAndAnswer walk) {
+    try {
+      return ReadStreamResponse.of(
+          walk.walk()
+              .read(
+                  offset ->
+                      RecordBatches.list(log.read(offset, walk.committed(), 1)).stream()
+                          .findFirst()
+                          .orElse(null)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private ListOffsetsResponse found(ReplicaEffect.FindAndAnswer find) {
+    for (int i = log.indexOf(find.log().startOffset()); i < log.batches().size(); i++) {
+      SimulatedBatch batch = log.batches().get(i);
+      if (batch.base() >= find.limit()) {
+        break;
+      }
+      for (Record record : batch.batch().records()) {
+        if (record.timestamp() >= find.timestamp() && record.offset() >= find.log().startOffset()) {
+          return new ListOffsetsResponse(
+              ErrorCode.NONE, record.offset(), record.timestamp(), find.notFound().currentLeader());
+        }
+      }
+    }
+    return find.notFound();
+  }
+
+  private void persist(LogEvent event) {
+    if (sim.profile.archives()) {
+      sim.archive.persists(this, event);
+    }
+    if (event instanceof LogEvent.LogStartAdvanced deletion && core.isLeader()) {
+      sim.invariants.partition(partition).deletes(this, deletion.startOffset());
+    }
+    node.persist(
+        log,
+        event,
+        state -> {
+          if (!stopped) {
+            give(new ReplicaInput.LogPersisted(sim.rules.reported(state)));
+          }
+        },
+        this::fail);
+  }
+
+  void fail() {
+    if (stopped) {
+      return;
+    }
+    int ledEpoch = core.leaderId() == node.id ? core.leaderEpoch() : -1;
+    give(new ReplicaInput.LogFailed());
+    stop();
+    broker.replicaFailed(this, ledEpoch);
+  }
+
+  private void ask(ReplicaEffect.Send send) {
+    if (sim.faults.partitions().isStalled(this)) {
+      return;
+    }
+    int to = send.to();
+    sim.network.send(
+        node.id,
+        to,
+        send.request(),
+        () -> {
+          ReplicaShell asked = sim.replicaAt(to, partition);
+          if (asked != null) {
+            asked.asked(send.request(), response -> reply(to, send.requestId(), response));
+          } else if (sim.node(to).isUp()) {
+            reply(to, send.requestId(), ReplicaCore.refusedWithoutReplica(send.request()));
+          }
+        });
+  }
+
+  private void reply(int from, long requestId, ReplicaResponse response) {
+    ReplicaResponse sent = (ReplicaResponse) sim.faults.damaged(response);
+    sim.network.send(from, node.id, sent, () -> give(new ReplicaInput.Answered(requestId, sent)));
+  }
+
+  private void answer(long token, ReplicaResponse response) {
+    refusals.remove(token);
+    sim.covering.answer(response);
+    pendingRequests.answer(token, response);
+  }
+}

@@ -1,0 +1,128 @@
+package io.tidemark.simulation;
+
+import static io.tidemark.simulation.Simulation.MS;
+
+import io.tidemark.archive.ArchivedLog;
+import io.tidemark.archive.PartitionFolder;
+import io.tidemark.catalog.Cut;
+import io.tidemark.common.Backup;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.coordinator.transaction.TransactionRecord;
+import io.tidemark.protocol.BackupTask;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.CoordinatorRequest;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
+import io.tidemark.protocol.TransactionRequest;
+import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.record.Record;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Invariant 27. Another cluster, with faults of its own, restores a backup of a simulation. Its
+ * invariants begin with what was committed at that instant. Then its clients go on.
+ */
+record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
+
+  /** Any kept backup that has the clients' topics; null for none. */
+  static RestoredCluster of(Simulation source) {
+    List<Backup> kept = source.backups.kept();
+    if (kept.isEmpty()) {
+      return null;
+    }
+    // The older ones were taken under load.
+    Backup backup = kept.get(source.random.below(1 + kept.size() / 2));
+    Cut cut = source.backups.catalog(false).read(backup);
+    return source.shape.topics().stream()
+            .allMatch(it -> cut.metadata().topicsByName().containsKey(it.name()))
+        ? new RestoredCluster(source, cut, source.backups.momentOf(backup))
+        : null;
+  }
+
+  /** Returns when all topics have leaders. */
+  void restoreInto(Simulation sim) {
+    sim.archive.store = source.archive.store;
+    cut.partitions()
+        .forEach(
+            (id, part) -> {
+              PartitionFolder folder =
+                  sim.backups.catalog(false).folder(cut.backup().clusterId(), id);
+              long start = ArchivedLog.list(folder).cover(part.range()).start();
+              sim.archive.mayDeleteBelow(id, start);
+              sim.invariants
+                  .partition(id)
+                  .restored(
+                      moment.logs().get(id),
+                      start,
+                      part.range().end(),
+                      moment.unclean().contains(id));
+            });
+    cut.topics().forEach(it -> sim.clients.restored(it.name(), it.id()));
+    sim.faults.created = source.faults.created;
+    sim.compaction.inherit(source.compaction);
+    sim.transactions.inherit(source.transactions, moment.committed());
+    // No transaction has timed out by this clock.
+    sim.wallClockJumpMs = cut.backup().timeMs() - sim.now / MS - 5_000;
+    sim.backups.await(
+        new BackupTask(
+            BackupTask.Kind.RESTORE, "", cut.backup().clusterId(), cut.backup().timeMs(), "", ""));
+    sim.coverage.count("cluster-restored");
+    finish(sim);
+    for (PartitionId id : cut.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
+      lastStates(id).forEach(it -> commitAsOldProducer(sim, id, it, 5));
+    }
+  }
+
+  private static void finish(Simulation sim) {
+    if (!sim.invariants.image().backups().topics().isEmpty()) {
+      sim.clients.askController(new ControllerRequest.FinishRestore(), done -> {});
+      sim.scheduler.add(
+          sim.now + 200 * MS,
+          Scheduler.Kind.FAULT,
+          0,
+          "is the restore finished?",
+          () -> finish(sim));
+    }
+  }
+
+  private Collection<TransactionRecord.Changed> lastStates(PartitionId id) {
+    Map<String, TransactionRecord.Changed> last = new TreeMap<>();
+    for (SimulatedBatch batch : moment.logs().get(id)) {
+      for (Record record : batch.batch().records()) {
+        byte[] bytes = new byte[record.value().remaining()];
+        record.value().duplicate().get(bytes);
+        if (TransactionRecord.CODEC.decode(bytes) instanceof TransactionRecord.Changed it) {
+          last.put(it.id(), it);
+        }
+      }
+    }
+    return last.values();
+  }
+
+  /** The producer does not know that the cluster has lost its later batches. */
+  private static void commitAsOldProducer(
+      Simulation sim, PartitionId id, TransactionRecord.Changed state, int tries) {
+    var producer =
+        new TransactionalProducer(
+            state.id(), state.current().producerId(), state.current().epoch(), false);
+    sim.askReplica(
+        0,
+        Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS)),
+        new CoordinatorRequest(id, new TransactionRequest.EndTransaction(producer, true)),
+        answer -> {
+          if (answer.error() == ErrorCode.NONE) {
+            throw new Violation("27", "a producer from before the restore commits " + state);
+          } else if (answer.error() == ErrorCode.PRODUCER_FENCED) {
+            sim.coverage.count("old-producer-fenced");
+          } else if (tries > 1) {
+            sim.clients.after(
+                50 * MS,
+                "an old producer retries",
+                () -> commitAsOldProducer(sim, id, state, tries - 1));
+          }
+        });
+  }
+}

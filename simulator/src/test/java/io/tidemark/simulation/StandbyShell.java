@@ -1,0 +1,76 @@
+package io.tidemark.simulation;
+
+import io.tidemark.machine.core.MachineHost;
+import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.standby.ReplicatedState;
+import io.tidemark.standby.Standby;
+import io.tidemark.standby.StandbyStatus;
+import io.tidemark.standby.StateHost;
+
+/** The standby of one replica in a process, as a node hosts it. */
+final class StandbyShell {
+  final BrokerShell broker;
+  final PartitionId partition;
+  final CoordinatorRuntimeShell runtime;
+
+  /** Null before the first tick. */
+  StandbyStatus status;
+
+  int ticks;
+
+  /** Of the newest state. */
+  StateHost host;
+
+  ReplicatedState state;
+
+  StandbyShell(BrokerShell broker, PartitionId partition) {
+    this.broker = broker;
+    this.partition = partition;
+    Simulation sim = broker.node().sim;
+    Standby.Setup setup =
+        new Standby.Setup(
+            broker.node().id,
+            partition,
+            this::create,
+            this::ticked,
+            sim.machines.sessionNanos,
+            () -> sim.journal.diskFull);
+    this.runtime =
+        new CoordinatorRuntimeShell(
+            broker,
+            new Standby(setup, 0),
+            (request, answer, next) ->
+                sim.rules.standbyAsks(this, sim.machines.limited(request), answer, next));
+  }
+
+  private ReplicatedState create(StateHost newer) {
+    Simulation sim = broker.node().sim;
+    if (newer.isReload()) {
+      sim.coverage.count("standby-reloaded");
+    }
+    host = newer;
+    state =
+        sim.rules.state(
+            sim.profile.hasJournal()
+                ? sim.journal.stateOn(broker.node(), host)
+                : new MachineHost<>(sim.machines.logicOn(broker.node()), host, sim.random.uuid()));
+    return state;
+  }
+
+  private void ticked(StandbyStatus newer) {
+    boolean wasLoaded = isLoaded();
+    status = newer;
+    ticks++;
+    if (newer.state() instanceof MachinesStatus) {
+      broker.node().sim.machines.ticked(broker.node(), newer);
+    }
+    if (isLoaded() != wasLoaded) {
+      broker.node().after(1, Scheduler.Kind.LOCAL, "loaded", broker::reportStandbys);
+    }
+  }
+
+  boolean isLoaded() {
+    return status != null && status.loaded();
+  }
+}

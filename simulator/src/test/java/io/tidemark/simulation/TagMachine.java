@@ -1,0 +1,100 @@
+package io.tidemark.simulation;
+
+import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.MachineSettings;
+import io.tidemark.machine.core.Payload;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * The machine of the simulator. Its state lists the tags of its events, so that each state shows
+ * which commands have run, and in which order. A command is a verb, a tag, and perhaps arguments.
+ * Only version 2 knows the event of the verb "new".
+ */
+record TagMachine(MachineSettings settings) implements MachineLogic<String> {
+  static final String REJECTED = "rejected in ";
+
+  static Payload payload(String text) {
+    return new Payload("text", StandardCharsets.UTF_8.encode(text));
+  }
+
+  static String text(Payload payload) {
+    return StandardCharsets.UTF_8.decode(payload.bytes().duplicate()).toString();
+  }
+
+  /** The verb "try" is rejected in about every second state. */
+  static boolean rejects(String state) {
+    return state.chars().filter(it -> it == ',').count() % 2 == 1;
+  }
+
+  static String after(String state, String event) {
+    return event.startsWith("clear") ? "" : state + event.split(" ")[1] + ",";
+  }
+
+  @Override
+  public String name() {
+    return "tags";
+  }
+
+  @Override
+  public String empty() {
+    return "";
+  }
+
+  @Override
+  public Decision<String> decide(String state, Payload command, Context context) {
+    String[] words = text(command).split(" ");
+    return switch (words[0]) {
+      case "try" -> rejects(state) ? reject(state) : persist(List.of(command), List.of());
+      case "guarded" ->
+          context.version() < 2
+              ? reject(state)
+              : persist(List.of(payload("new " + words[1])), List.of());
+      case "two" -> persist(List.of(payload("half h" + words[1]), command), List.of());
+      case "start" -> {
+        Payload later = payload("fire f%s %s".formatted(words[1], words[2]));
+        yield persist(
+            List.of(command), List.of(new Timer(words[2], later, Long.parseLong(words[3]), -1)));
+      }
+      case "cancel" -> persist(List.of(command), List.of(new Timer(words[2], null, -1, -1)));
+      case "throw" -> throw new IllegalStateException("as the command says");
+      default -> persist(List.of(command), List.of());
+    };
+  }
+
+  private static Decision<String> reject(String state) {
+    return new Decision<>(List.of(), List.of(), same -> payload(REJECTED + state));
+  }
+
+  private static Decision<String> persist(List<Payload> events, List<Timer> timers) {
+    return new Decision<>(events, timers, TagMachine::payload);
+  }
+
+  @Override
+  public String apply(String state, Payload event) {
+    if (text(event).startsWith("new") && settings.version() < 2) {
+      throw new IllegalArgumentException("no handler for this event");
+    }
+    return after(state, text(event));
+  }
+
+  @Override
+  public Payload query(String state, Payload query) {
+    return payload(state);
+  }
+
+  @Override
+  public Payload snapshot(String state) {
+    return payload(state);
+  }
+
+  @Override
+  public String restore(Payload snapshot) {
+    return text(snapshot);
+  }
+
+  @Override
+  public boolean matches(String state, Payload snapshot) {
+    return state.equals(text(snapshot));
+  }
+}

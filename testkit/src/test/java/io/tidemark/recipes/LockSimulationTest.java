@@ -1,0 +1,240 @@
+package io.tidemark.recipes;
+
+import static io.tidemark.testkit.simulation.VirtualTime.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.recipes.LockClaim.Phase;
+import io.tidemark.recipes.LockMachine.Acquire;
+import io.tidemark.recipes.LockMachine.Release;
+import io.tidemark.testkit.MachineTestKit;
+import io.tidemark.testkit.simulation.ModelCluster;
+import io.tidemark.testkit.simulation.VirtualTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** The shipped lock and its claims, on the shipped runtime, with pauses and slow clocks. */
+class LockSimulationTest {
+  private static final int SEEDS = Integer.getInteger("tidemark.lock.runs", 100);
+  private static final long FIRST_SEED = Long.getLong("tidemark.lock.seed", System.nanoTime());
+  private static final int TIME_TO_LIVE_MS = 400;
+  private static final long RENEW_NANOS = 100 * MS;
+  private static final TypeLogic<?> LOGIC =
+      MachineTypes.logicOf(LockMachine.TYPE, new PayloadCodec(LockMachine.class.getClassLoader()));
+
+  private static LockClaim shipped(Acquire acquire) {
+    return new LockClaim(acquire, RENEW_NANOS);
+  }
+
+  private static LockClaim leaseFromAnswer(Acquire acquire) {
+    return new LockClaim(acquire, RENEW_NANOS) {
+      @Override
+      long start(long sent, long answered) {
+        return answered;
+      }
+    };
+  }
+
+  @Test
+  void holders_never_overlap_and_their_tokens_rise() {
+    simulate(LockSimulationTest::shipped, SEEDS);
+  }
+
+  @Test
+  void the_mutant_lease_from_answer_is_caught() {
+    AssertionError caught =
+        assertThrows(
+            AssertionError.class, () -> simulate(LockSimulationTest::leaseFromAnswer, 5_000));
+
+    assertTrue(caught.getMessage().contains("two holders"), caught::getMessage);
+  }
+
+  @Test
+  void m10_a_paused_holder_loses_the_lock_to_a_higher_token() {
+    Run run = new Run(FIRST_SEED, LockSimulationTest::shipped);
+    run.cluster.heal();
+    Run.Contender first = run.new Contender(1);
+    run.time.runUntil("the first holds", first::holds);
+    Run.Contender second = run.new Contender(2);
+    long start = run.time.now();
+    run.time.runUntil("time passes", () -> run.time.now() > start + 5 * TIME_TO_LIVE_MS * MS);
+    assertTrue(first.holds());
+    LockClaim paused = first.claim;
+
+    first.pause(10 * TIME_TO_LIVE_MS * MS);
+    run.time.runUntil("the second holds", second::holds);
+
+    assertEquals(Phase.HELD, paused.phase());
+    assertTrue(!first.holds() && second.claim.token() > paused.token());
+    run.time.runUntil("the first wakes up", () -> paused.phase() == Phase.ENDED);
+    assertTrue(second.holds());
+  }
+
+  @Test
+  void the_lock_and_the_map_pass_the_checks_of_the_test_kit() {
+    MachineTestKit.simulate(
+        LockMachine.TYPE,
+        random ->
+            random.nextBoolean()
+                ? new Release("c" + random.nextInt(3))
+                : new Acquire("c" + random.nextInt(3), 500, random.nextBoolean()),
+        (before, after) ->
+            after.claims().isEmpty()
+                || after.head().equals(before.head())
+                || after.token() > before.token(),
+        20);
+    MachineTestKit.simulate(
+        MapMachine.type("simulated", 1),
+        LockSimulationTest::anyWrite,
+        (before, after) ->
+            after.equals(before) || after.revision() == 0 || after.revision() > before.revision(),
+        20);
+  }
+
+  private static Command<?> anyWrite(Random random) {
+    return random.nextInt(4) == 0
+        ? new MapMachine.Remove(MapMachine.ANY)
+        : new MapMachine.Put(
+            "v" + random.nextInt(), random.nextBoolean() ? MapMachine.ANY : MapMachine.ABSENT);
+  }
+
+  private static void simulate(Function<Acquire, LockClaim> claims, int seeds) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+      Run run = new Run(seed, claims);
+      try {
+        run.withFaults();
+      } catch (AssertionError e) {
+        throw new AssertionError(
+            "seed %d: %s%n%s".formatted(seed, e.getMessage(), run.time.story()), e);
+      }
+    }
+  }
+
+  private static final class Run {
+    private final VirtualTime time;
+    private final ModelCluster cluster;
+    private final Function<Acquire, LockClaim> claims;
+    private final List<Contender> contenders = new ArrayList<>();
+    private long lastToken;
+    private int nextClaim;
+
+    Run(long seed, Function<Acquire, LockClaim> claims) {
+      this.time = new VirtualTime(seed);
+      this.cluster = new ModelCluster(time, node -> LOGIC);
+      this.claims = claims;
+    }
+
+    void withFaults() {
+      for (int node = 1; node <= 3; node++) {
+        Contender contender = new Contender(node);
+        time.repeat(
+            1_500,
+            () -> time.now() < 4_000 * MS,
+            () -> contender.pause(time.random.nextLong(2 * TIME_TO_LIVE_MS * MS)));
+        time.repeat(1_000, () -> true, () -> contender.input(contender::releaseIfHeld));
+      }
+      time.runUntil("the faults end", () -> time.now() > 4_000 * MS);
+      cluster.heal();
+      for (Contender contender : contenders) {
+        time.runUntil("each contender gets the lock after the faults", contender::holds);
+      }
+    }
+
+    /** Makes one claim after the other. */
+    final class Contender {
+      private final int node;
+      private final ModelCluster.Caller caller;
+      private final double clockSpeed = 0.91 + 0.09 * time.random.nextDouble();
+      private LockClaim claim;
+      private String id;
+      private long pausedUntil;
+
+      Contender(int node) {
+        this.node = node;
+        this.caller = cluster.new Caller(node);
+        contenders.add(this);
+        claimAgain();
+        time.repeat(40, () -> true, () -> input(() -> {}));
+      }
+
+      private long now() {
+        return (long) (time.now() * clockSpeed);
+      }
+
+      /** As {@link FencedLock#isHeld} does, it needs no input. */
+      boolean holds() {
+        return now() < claim.heldUntil();
+      }
+
+      void pause(long nanos) {
+        time.step(() -> "contender %d pauses for %d ms".formatted(node, nanos / MS));
+        pausedUntil = Math.max(pausedUntil, time.now() + nanos);
+      }
+
+      private void claimAgain() {
+        id = "claim-" + nextClaim++;
+        claim = claims.apply(new Acquire(id, TIME_TO_LIVE_MS, time.random.nextInt(4) > 0));
+      }
+
+      private void releaseIfHeld() {
+        if (holds()) {
+          claim.end();
+        }
+      }
+
+      void input(Runnable input) {
+        if (time.now() < pausedUntil) {
+          time.after(pausedUntil - time.now(), () -> input(input));
+          return;
+        }
+        input.run();
+        LockClaim own = claim;
+        own.poll(now()).ifPresent(acquire -> call(acquire, token -> answered(own, (Long) token)));
+        if (own.phase() == Phase.ENDED) {
+          call(new Release(id), released -> {});
+          claimAgain();
+        }
+      }
+
+      private void answered(LockClaim own, Long token) {
+        Phase before = own.phase();
+        if (token == null) {
+          own.failed(now());
+        } else {
+          own.answered(token, now());
+        }
+        if (before == Phase.WAITING && own.phase() == Phase.HELD) {
+          time.step(() -> "contender %d holds the lock with token %d".formatted(node, token));
+          if (contenders.stream().filter(Contender::holds).count() > 1) {
+            time.fail("two holders", null);
+          } else if (token <= lastToken) {
+            time.fail("two holders, or a token that does not rise", null);
+          }
+          lastToken = token;
+        }
+      }
+
+      private void call(Command<?> command, Consumer<Object> then) {
+        caller.call(
+            Kind.COMMANDS,
+            new MachineCall("lock", "", LOGIC.encodeCall(command)),
+            (reply, position) ->
+                input(
+                    () ->
+                        then.accept(
+                            reply == null ? null : LOGIC.decodeReply(command, reply.value()))));
+      }
+    }
+  }
+}
