@@ -44,7 +44,7 @@ final class BoundedRequest extends ByteBufferAccessor {
         AbstractRequest.parseRequest(
                 header.apiKey(), header.apiVersion(), new BoundedRequest(payload))
             .request;
-    Repeats.remove(request.data());
+    RequestDeduplicator.remove(request.data());
     return request;
   }
 

@@ -3,7 +3,7 @@ package io.tidemark.kafka;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.kafka.common.Client;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.protocol.Access;
 import io.tidemark.security.Caller;
 import java.util.EnumMap;
@@ -45,7 +45,9 @@ final class Handlers {
     byApi.put(api, (request, client, answer) -> handler.handle(type.cast(request), client, answer));
   }
 
-  /** For handlers that work in {@link Steps}. The client sees an exception as an error. */
+  /**
+   * For handlers that work in {@link SequentialCalls}. The client sees an exception as an error.
+   */
   <T extends AbstractRequest> void addSteps(
       ApiKeys api,
       Class<T> type,

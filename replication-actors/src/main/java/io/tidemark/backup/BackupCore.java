@@ -49,7 +49,7 @@ public final class BackupCore {
 
   private final BackupPort port;
   private final Rounds rounds;
-  private final Cuts cuts;
+  private final ContinuousBackup cuts;
   private final Restores restores;
   private final Map<UUID, Call> calls = new LinkedHashMap<>();
 
@@ -68,7 +68,8 @@ public final class BackupCore {
     this.port = port;
     this.rounds = new Rounds(port);
     this.restores = new Restores(port, rounds, settings);
-    this.cuts = new Cuts(port, rounds, settings, () -> checks.isEmpty() && restores.isIdle());
+    this.cuts =
+        new ContinuousBackup(port, rounds, settings, () -> checks.isEmpty() && restores.isIdle());
   }
 
   /** Starts or joins a task, and says how far it has come. */

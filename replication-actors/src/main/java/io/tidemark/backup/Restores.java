@@ -36,7 +36,7 @@ final class Restores {
 
   private Refused refused;
   private Cut cut;
-  private Filling filling;
+  private RestoreProgress filling;
   private String step = "";
 
   /** Names a missing or damaged object; null for none. */
@@ -118,7 +118,7 @@ final class Restores {
     } else if (state.phase() == Phase.CREATING) {
       decide(BackupChanges.create(cut, port.voters()));
     } else if (port.image().backups().topics().containsValue(true)) {
-      filling = filling == null ? new Filling(port, rounds, settings, cut) : filling;
+      filling = filling == null ? new RestoreProgress(port, rounds, settings, cut) : filling;
       filling.step(this::polled);
     } else {
       port.report(
@@ -203,7 +203,7 @@ final class Restores {
     pause("retrying, because " + failure.getMessage(), settings.timeoutMs());
   }
 
-  private void polled(Filling.Poll poll) {
+  private void polled(RestoreProgress.Poll poll) {
     lost = poll.lost();
     pause(poll.step(), poll.pauseMs());
   }

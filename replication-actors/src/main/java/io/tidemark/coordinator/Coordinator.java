@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs a {@link StateMachine} on one partition of an internal topic, during one leader epoch. A
+ * Runs a {@link CoordinatorShard} on one partition of an internal topic, during one leader epoch. A
  * pure core. It first writes its own record. When that is committed, everything that earlier
  * coordinators have written is committed too. It reads all of that before it answers any request.
  *
@@ -86,7 +86,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   private final int epoch;
   private final CoordinatorSettings settings;
   private final Log log = new Log();
-  private final StateMachine<Q, A, R> machine;
+  private final CoordinatorShard<Q, A, R> machine;
   private final LogRewrite<R> rewrite;
   private final Deque<Supplier<R>> unwritten = new ArrayDeque<>();
   private final Deque<Deferred> deferred = new ArrayDeque<>();
@@ -114,7 +114,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   public Coordinator(
       int epoch,
       CoordinatorSettings settings,
-      Function<CoordinatorLog<R>, StateMachine<Q, A, R>> machine) {
+      Function<CoordinatorLog<R>, CoordinatorShard<Q, A, R>> machine) {
     this.epoch = epoch;
     this.settings = settings;
     this.machine = machine.apply(log);

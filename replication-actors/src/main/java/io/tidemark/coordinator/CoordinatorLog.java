@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The log of a {@code StateMachine}.
+ * The log of a {@code CoordinatorShard}.
  *
  * @param <R> type of records
  */

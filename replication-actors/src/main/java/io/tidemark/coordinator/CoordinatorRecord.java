@@ -1,6 +1,6 @@
 package io.tidemark.coordinator;
 
-/** A record in the log of a {@code StateMachine}. */
+/** A record in the log of a {@code CoordinatorShard}. */
 public interface CoordinatorRecord {
   /**
    * The leader epoch for which the record was created. It is ignored in a batch of another epoch.

@@ -3,8 +3,8 @@
  * {@code Coordinator} and {@code CoordinatorRuntime}. A new kind of coordinator needs only:
  *
  * <ul>
- *   <li>its own package beside {@code group} and {@code transaction}, with a {@code StateMachine}
- *       and a {@code CoordinatorKind};
+ *   <li>its own package beside {@code group} and {@code transaction}, with a {@code
+ *       CoordinatorShard} and a {@code CoordinatorKind};
  *   <li>its requests in the module {@code protocol}: a {@code ForwardedRequest} and a {@code
  *       ReplicaResponse}, each with a line in {@code WireCodec};
  *   <li>its topic's name in {@code TopicName.INTERNAL};

@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.replication.FollowerProgress;
-import io.tidemark.replication.Patience;
+import io.tidemark.replication.PauseAwareTimer;
 import io.tidemark.replication.ReplicaSettings;
 import java.util.HashMap;
 import java.util.Map;
@@ -39,7 +39,7 @@ class SlowFollowers {
   /** One incarnation of a follower. */
   private static final class Follower {
     private final long brokerEpoch;
-    private final Patience patience = new Patience();
+    private final PauseAwareTimer patience = new PauseAwareTimer();
 
     /** The majority's end offset that this follower has to reach next. */
     private long owed = NOTHING;
@@ -136,14 +136,14 @@ class SlowFollowers {
     return it.late != wasLate || it.onProbation != wasOnProbation;
   }
 
-  boolean isOver(Patience patience, long limit, long now) {
+  boolean isOver(PauseAwareTimer patience, long limit, long now) {
     return patience.isOver(limit, now);
   }
 
   /** Before its first fetch, a follower must learn of the epoch, and perhaps create its log. */
   private long limitFor(FollowerProgress progress) {
     long least = progress.hasFetched() ? leastNanos : Math.max(leastNanos, firstFetchNanos);
-    return Math.min(Patience.limit(least, majorityNanos()), Math.max(least, mostNanos));
+    return Math.min(PauseAwareTimer.limit(least, majorityNanos()), Math.max(least, mostNanos));
   }
 
   private void beginProbation(Follower it, long now) {

@@ -12,7 +12,7 @@ public final class LeaderDiskLag {
 
   private final LogWriter writer;
   private final long leastNanos;
-  private final Patience patience = new Patience();
+  private final PauseAwareTimer patience = new PauseAwareTimer();
 
   /** How long the followers needed for the append in flight. */
   private long followersNanos = NEVER;
@@ -41,7 +41,7 @@ public final class LeaderDiskLag {
         followersNanos = Math.max(0, now - writer.startedAt());
         patience.start(now);
       }
-      lags = patience.isOver(Patience.limit(leastNanos, followersNanos), now);
+      lags = patience.isOver(PauseAwareTimer.limit(leastNanos, followersNanos), now);
     } else if (!lags) {
       followersNanos = NEVER;
     }

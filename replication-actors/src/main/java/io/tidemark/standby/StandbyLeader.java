@@ -7,7 +7,7 @@ import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.coordinator.CoordinatorEffect;
 import io.tidemark.coordinator.CoordinatorSettings;
-import io.tidemark.coordinator.StateMachine;
+import io.tidemark.coordinator.CoordinatorShard;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
@@ -214,7 +214,7 @@ final class StandbyLeader {
   }
 
   /** The coordinator's view of the state. The cleaner keeps the log short, so it has no keys. */
-  private final class Requests implements StateMachine<SessionRequest, SessionResponse, Group> {
+  private final class Requests implements CoordinatorShard<SessionRequest, SessionResponse, Group> {
     @Override
     public Group started() {
       return log.marker();

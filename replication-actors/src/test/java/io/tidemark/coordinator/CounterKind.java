@@ -48,7 +48,7 @@ final class CounterKind
     }
   }
 
-  private static final class Counter implements StateMachine<Add, Sum, Stored> {
+  private static final class Counter implements CoordinatorShard<Add, Sum, Stored> {
     private final int epoch;
     private final CoordinatorLog<Stored> log;
     private long sum;

@@ -1,7 +1,7 @@
 package io.tidemark.replica;
 
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replication.Patience;
+import io.tidemark.replication.PauseAwareTimer;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
 
@@ -53,7 +53,7 @@ public final class SimSlowFollowers {
       }
 
       @Override
-      boolean isOver(Patience patience, long limit, long now) {
+      boolean isOver(PauseAwareTimer patience, long limit, long now) {
         boolean paused = now - patience.nextLook() >= limit;
         return super.isOver(patience, limit, now)
             || (paused && mistake == Mistake.OWN_PAUSE_COUNTS);

@@ -4,7 +4,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaSettings;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
@@ -112,7 +112,7 @@ public final class ConfigRequests {
   public CompletableFuture<AbstractResponse> alter(
       IncrementalAlterConfigsRequest request, Caller caller) {
     var response = new IncrementalAlterConfigsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (AlterConfigsResource asked : request.data().resources()) {
       steps.add(
           () -> alter(asked, request.data().validateOnly(), caller),
@@ -183,7 +183,7 @@ public final class ConfigRequests {
   /** Replaces all settings, for clients before 2.3. */
   public CompletableFuture<AbstractResponse> replace(AlterConfigsRequest request, Caller caller) {
     var response = new AlterConfigsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (var asked : request.data().resources()) {
       steps.add(
           () -> replace(asked, request.validateOnly(), caller),

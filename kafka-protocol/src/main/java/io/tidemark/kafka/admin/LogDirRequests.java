@@ -1,7 +1,7 @@
 package io.tidemark.kafka.admin;
 
 import io.tidemark.broker.BrokerApi;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.security.Caller;
@@ -51,7 +51,7 @@ public final class LogDirRequests {
         asked.computeIfAbsent(topic.topic(), it -> new HashSet<>()).addAll(topic.partitions());
       }
     }
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (PartitionId id : image.partitionsOn(brokerId)) {
       String name = image.topicsById().get(id.topicId()).name();
       if (request.isAllTopicPartitions()

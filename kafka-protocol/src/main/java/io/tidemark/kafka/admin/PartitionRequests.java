@@ -3,7 +3,7 @@ package io.tidemark.kafka.admin;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.PartitionState;
 import io.tidemark.kafka.common.ControllerCalls;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.AlterPartitionReassignment;
@@ -56,7 +56,7 @@ public final class PartitionRequests {
         new AlterPartitionReassignmentsResponseData()
             .setAllowReplicationFactorChange(mayResize)
             .setErrorMessage(null);
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (ReassignableTopic topic : request.data().topics()) {
       var answered = new ReassignableTopicResponse().setName(topic.name());
       response.responses().add(answered);
@@ -148,7 +148,7 @@ public final class PartitionRequests {
       request.data().topicPartitions().forEach(it -> asked.put(it.topic(), it.partitions()));
     }
     var response = new ElectLeadersResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (String topic : asked.keySet()) {
       var answered = new ReplicaElectionResult().setTopic(topic);
       response.replicaElectionResults().add(answered);

@@ -5,7 +5,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaSettings;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Caller;
@@ -112,7 +112,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
   public CompletableFuture<AbstractResponse> alter(
       AlterClientQuotasRequest request, Caller caller) {
     var response = new AlterClientQuotasResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (var asked : request.data().entries()) {
       var result = new AlterClientQuotasResponseData.EntryData();
       asked

@@ -5,7 +5,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaErrors;
 import io.tidemark.kafka.common.NewTopics;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
@@ -69,7 +69,7 @@ public final class TopicRequests {
 
   public CompletableFuture<AbstractResponse> create(CreateTopicsRequest request, Caller caller) {
     var response = new CreateTopicsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (CreatableTopic topic : request.data().topics()) {
       steps.add(
           () -> create(topic, request.data().validateOnly(), caller),
@@ -182,7 +182,7 @@ public final class TopicRequests {
 
   public CompletableFuture<AbstractResponse> delete(DeleteTopicsRequest request, Caller caller) {
     var response = new DeleteTopicsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (DeleteTopicState topic : request.topics()) {
       steps.add(
           () -> delete(topic, caller),
@@ -216,7 +216,7 @@ public final class TopicRequests {
   public CompletableFuture<AbstractResponse> extend(
       CreatePartitionsRequest request, Caller caller) {
     var response = new CreatePartitionsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (CreatePartitionsTopic topic : request.data().topics()) {
       steps.add(
           () -> extend(topic, request.data().validateOnly(), caller),
@@ -260,7 +260,7 @@ public final class TopicRequests {
   public CompletableFuture<AbstractResponse> deleteRecords(
       DeleteRecordsRequest request, Caller caller) {
     var response = new DeleteRecordsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (DeleteRecordsTopic topic : request.data().topics()) {
       var answered = new DeleteRecordsTopicResult().setName(topic.name());
       response.topics().add(answered);

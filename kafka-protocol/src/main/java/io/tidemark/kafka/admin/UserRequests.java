@@ -3,7 +3,7 @@ package io.tidemark.kafka.admin;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.kafka.common.ControllerCalls;
 import io.tidemark.kafka.common.KafkaSettings;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Caller;
@@ -161,7 +161,7 @@ public record UserRequests(BrokerApi broker, KafkaSettings settings) {
         .upsertions()
         .forEach(it -> changes.computeIfAbsent(it.name(), user -> new Change()).upsert(it));
     var response = new AlterUserScramCredentialsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     changes.forEach(
         (user, change) ->
             steps.add(

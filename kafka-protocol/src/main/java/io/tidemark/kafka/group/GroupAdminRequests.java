@@ -3,7 +3,7 @@ package io.tidemark.kafka.group;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.kafka.common.GroupCalls;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Access;
@@ -77,7 +77,7 @@ public final class GroupAdminRequests {
                         .setGroupType(type));
           }
         };
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     MetadataImage image = broker.image();
     for (PartitionId partition : image.partitionsOf(TopicName.GROUPS)) {
       if (image.partition(partition).leader() == brokerId) {
@@ -121,7 +121,7 @@ public final class GroupAdminRequests {
 
   public CompletableFuture<AbstractResponse> delete(DeleteGroupsRequest request, Caller caller) {
     var response = new DeleteGroupsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (String id : new LinkedHashSet<>(request.data().groupsNames())) {
       steps.add(
           () -> groups.ask(caller, new DeleteGroup(id)),
@@ -139,7 +139,7 @@ public final class GroupAdminRequests {
   public CompletableFuture<AbstractResponse> deleteOffsets(
       OffsetDeleteRequest request, Caller caller) {
     var response = new OffsetDeleteResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     Topics topics = new Topics(broker.image());
     for (OffsetDeleteRequestTopic topic : request.data().topics()) {
       var answered = new OffsetDeleteResponseTopic().setName(topic.name());

@@ -6,7 +6,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.kafka.common.AuthorizedOperations;
 import io.tidemark.kafka.common.GroupCalls;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.kafka.common.Topics;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.Access;
@@ -77,7 +77,7 @@ public final class GroupDescriptions {
 
   public CompletableFuture<AbstractResponse> classic(DescribeGroupsRequest request, Caller caller) {
     var response = new DescribeGroupsResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (String id : new LinkedHashSet<>(request.data().groups())) {
       steps.add(
           () -> groups.ask(caller, new DescribeGroup(id)),
@@ -137,7 +137,7 @@ public final class GroupDescriptions {
   public CompletableFuture<AbstractResponse> consumer(
       ConsumerGroupDescribeRequest request, Caller caller) {
     var response = new ConsumerGroupDescribeResponseData();
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (String id : new LinkedHashSet<>(request.data().groupIds())) {
       steps.add(
           () -> groups.ask(caller, new DescribeGroup(id)),

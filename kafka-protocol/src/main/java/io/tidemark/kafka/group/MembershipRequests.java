@@ -4,7 +4,7 @@ import io.tidemark.broker.BrokerApi;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.kafka.common.Client;
 import io.tidemark.kafka.common.GroupCalls;
-import io.tidemark.kafka.common.Steps;
+import io.tidemark.kafka.common.SequentialCalls;
 import io.tidemark.protocol.ClassicMembership;
 import io.tidemark.protocol.GroupRequest.ClassicHeartbeat;
 import io.tidemark.protocol.GroupRequest.JoinGroup;
@@ -166,7 +166,7 @@ public final class MembershipRequests {
   public CompletableFuture<AbstractResponse> leave(LeaveGroupRequest request, Caller caller) {
     List<MemberResponse> left = new ArrayList<>();
     List<Errors> ofGroup = new ArrayList<>(List.of(Errors.NONE));
-    Steps steps = new Steps();
+    SequentialCalls steps = new SequentialCalls();
     for (MemberIdentity member : request.members()) {
       String id = MemberIds.orInstance(member.memberId(), member.groupInstanceId());
       steps.add(

@@ -29,22 +29,22 @@ final class Machine<S> {
   }
 
   /** A snapshot without its last chunk, and the events since its beginning. */
-  private record Pending<S>(Tip<S> begin, List<ByteBuffer> chunks, List<Payload> events) {}
+  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Payload> events) {}
 
   private final MachineLogic<S> logic;
-  private Tip<S> tip;
+  private MachineState<S> tip;
 
   /** Null while it has a state. */
   private String fault;
 
   private Pending<S> pending;
 
-  Machine(MachineLogic<S> logic, Tip<S> tip) {
+  Machine(MachineLogic<S> logic, MachineState<S> tip) {
     this.logic = logic;
     this.tip = tip;
   }
 
-  Tip<S> tip() {
+  MachineState<S> tip() {
     return tip;
   }
 
@@ -53,7 +53,7 @@ final class Machine<S> {
   }
 
   /** Takes the state that this replica has computed as the leader. */
-  void set(Tip<S> committed) {
+  void set(MachineState<S> committed) {
     tip = committed;
     fault = null;
     pending = null;
@@ -68,7 +68,7 @@ final class Machine<S> {
   Snapshot<S> apply(Record record) {
     StreamLink link = StreamLink.in(record.headers());
     if (link.previous() < 0) {
-      set(Tip.empty(tip.id(), logic.empty()));
+      set(MachineState.empty(tip.id(), logic.empty()));
     } else if (link.previous() != tip.offset()) {
       pending = null;
       fail("its record at offset %d is missing".formatted(link.previous()));
@@ -122,7 +122,7 @@ final class Machine<S> {
     }
     try {
       S state = CallFailure.guarded(() -> logic.restore(snapshot.payload()));
-      set(new Tip<>(tip.id(), offset, 0, state, 0, snapshot.bytes()));
+      set(new MachineState<>(tip.id(), offset, 0, state, 0, snapshot.bytes()));
       all.events().forEach(event -> applyEvent(event, offset));
     } catch (CallFailure e) {
       fault = "its snapshot at offset %d cannot be read: %s".formatted(offset, e.getMessage());

@@ -62,8 +62,8 @@ public final class MachineHost<S> implements ReplicatedState {
   public void apply(Record record, Object attachment) {
     char kind = MachineRecords.kindOf(record.key());
     if (attachment != null) {
-      store.set((Tip<S>) attachment);
-      writer.committed((Tip<S>) attachment);
+      store.set((MachineState<S>) attachment);
+      writer.committed((MachineState<S>) attachment);
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == MachineTimers.KIND) {
@@ -123,7 +123,7 @@ public final class MachineHost<S> implements ReplicatedState {
       if (full != null) {
         throw new CallFailure(ErrorCode.DISK_FULL, full);
       }
-      Tip<S> tip = newest(call.id());
+      MachineState<S> tip = newest(call.id());
       return tip == null ? null : run(tip, call.message(), null, key);
     } catch (CallFailure e) {
       commands++;
@@ -133,8 +133,8 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   /** Starts to load the machine, and returns null, if it is not in the heap. */
-  private Tip<S> newest(String id) {
-    Tip<S> tip = writer.find(id);
+  private MachineState<S> newest(String id) {
+    MachineState<S> tip = writer.find(id);
     tip = tip == null ? store.find(id) : tip;
     if (tip == null) {
       store.load(id, null);
@@ -155,7 +155,8 @@ public final class MachineHost<S> implements ReplicatedState {
    * @param fired the cancellation of the timer that has sent the command; or null
    * @param key of the command's idempotency key; or null
    */
-  private ByteBuffer run(Tip<S> tip, Payload command, MachineTimers.Stored fired, ByteBuffer key) {
+  private ByteBuffer run(
+      MachineState<S> tip, Payload command, MachineTimers.Stored fired, ByteBuffer key) {
     if (tip.state() == null) {
       throw store.unavailable(tip.id());
     }
@@ -189,7 +190,7 @@ public final class MachineHost<S> implements ReplicatedState {
       ByteBuffer reply) {}
 
   /** The leader applies the serialized events, as its followers will. */
-  private Outcome<S> decide(Tip<S> tip, Payload command) {
+  private Outcome<S> decide(MachineState<S> tip, Payload command) {
     MachineLogic.Context context =
         new MachineLogic.Context(tip.id(), log.nextOffset(), log.timestamp(), log.version());
     MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
@@ -224,8 +225,8 @@ public final class MachineHost<S> implements ReplicatedState {
     return bytes;
   }
 
-  private void append(Tip<S> before, Outcome<S> outcome, long room) {
-    Tip<S> tip = before;
+  private void append(MachineState<S> before, Outcome<S> outcome, long room) {
+    MachineState<S> tip = before;
     for (int i = 0; i < outcome.events().size(); i++) {
       tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
     }
@@ -249,7 +250,7 @@ public final class MachineHost<S> implements ReplicatedState {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
-      Tip<S> tip = store.find(call.id());
+      MachineState<S> tip = store.find(call.id());
       if (tip == null) {
         if (!store.load(call.id(), () -> query(bytes, answer))) {
           answer.accept(null);
@@ -264,7 +265,7 @@ public final class MachineHost<S> implements ReplicatedState {
     answer.accept(reply);
   }
 
-  private ByteBuffer answer(Tip<S> tip, Payload query) {
+  private ByteBuffer answer(MachineState<S> tip, Payload query) {
     if (tip.state() == null) {
       throw store.unavailable(tip.id());
     }
@@ -299,7 +300,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   /** The timer is removed in the group of the events that it causes, so it fires once. */
   private void fire(MachineTimers.Stored due) {
-    Tip<S> tip = newest(due.id());
+    MachineState<S> tip = newest(due.id());
     if (tip == null) {
       // It fires at once after the load, because the machine may soon leave the heap again.
       timers.postpone(due, host.now() + POSTPONE_NANOS);

@@ -61,12 +61,12 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   /** Returns null if the machine must be loaded first. */
-  Tip<S> find(String id) {
+  MachineState<S> find(String id) {
     Machine<S> machine = heap.get(id);
     if (machine != null) {
       return machine.tip();
     }
-    return headOf(id).offset() < 0 ? Tip.empty(id, logic.empty()) : null;
+    return headOf(id).offset() < 0 ? MachineState.empty(id, logic.empty()) : null;
   }
 
   /**
@@ -92,7 +92,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   /** Applies a record that this replica has written as the leader. */
-  void set(Tip<S> tip) {
+  void set(MachineState<S> tip) {
     String id = tip.id();
     Machine<S> machine = heap.get(id);
     if (tip.offset() < 0) {
@@ -184,7 +184,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   private void evict(String id) {
-    Tip<S> tip = heap.remove(id).tip();
+    MachineState<S> tip = heap.remove(id).tip();
     index.put(MachineRecords.key(id), new Head(0, tip.offset()));
     problems.setFault(id, null);
   }
@@ -200,21 +200,22 @@ final class MachineStore<S> implements MachineLoads.Receiver {
 
   @Override
   public void loaded(String id, Collection<Record> records) {
-    Machine<S> machine = new Machine<>(logic, Tip.empty(id, logic.empty()));
+    Machine<S> machine = new Machine<>(logic, MachineState.empty(id, logic.empty()));
     records.forEach(machine::apply);
     add(machine);
   }
 
   @Override
   public void failed(String id, ErrorCode error) {
-    Machine<S> machine = new Machine<>(logic, new Tip<>(id, headOf(id).offset(), 0, null, 0, 0));
+    Machine<S> machine =
+        new Machine<>(logic, new MachineState<>(id, headOf(id).offset(), 0, null, 0, 0));
     machine.fail("its records cannot be read from the log: " + error);
     add(machine);
     unreadable.put(id, host.now() + UNREADABLE_NANOS);
   }
 
   Runnable watch(String id, long offset, Runnable changed) {
-    Tip<S> tip = find(id);
+    MachineState<S> tip = find(id);
     long last = tip == null ? headOf(id).offset() : tip.offset();
     if ((last < 0 ? lastDeletion : last) >= offset) {
       changed.run();

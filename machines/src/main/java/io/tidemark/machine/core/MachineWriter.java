@@ -38,7 +38,7 @@ final class MachineWriter<S> {
   private final MachineProblems problems;
 
   /** The machines with uncommitted records, and those that are being saved. */
-  private final Map<String, Tip<S>> ahead = new HashMap<>();
+  private final Map<String, MachineState<S>> ahead = new HashMap<>();
 
   private final Map<String, Save> saves = new HashMap<>();
   private long snapshots;
@@ -51,28 +51,28 @@ final class MachineWriter<S> {
   }
 
   /** Returns null if the committed state is the newest. */
-  Tip<S> find(String id) {
+  MachineState<S> find(String id) {
     return ahead.get(id);
   }
 
-  Tip<S> appendEvent(Tip<S> before, Payload event, S state) {
-    Tip<S> after = before.afterEvent(log.nextOffset(), event, state);
+  MachineState<S> appendEvent(MachineState<S> before, Payload event, S state) {
+    MachineState<S> after = before.afterEvent(log.nextOffset(), event, state);
     StreamLink link = new StreamLink(before.offset(), after.number());
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type()));
   }
 
   void appendDeletion(String id) {
     saves.remove(id);
-    append(Tip.empty(id, logic.empty()), null, List.of());
+    append(MachineState.empty(id, logic.empty()), null, List.of());
   }
 
-  private Tip<S> append(Tip<S> after, ByteBuffer value, List<Header> headers) {
+  private MachineState<S> append(MachineState<S> after, ByteBuffer value, List<Header> headers) {
     log.append(MachineRecords.key(after.id()), value, headers, after);
     ahead.put(after.id(), after);
     return after;
   }
 
-  private void appendPart(Tip<S> before, char kind, Payload part, long keepFrom) {
+  private void appendPart(MachineState<S> before, char kind, Payload part, long keepFrom) {
     StreamLink link = new StreamLink(before.offset(), before.number());
     MachineRecords.Part header = new MachineRecords.Part(kind, part.type());
     append(
@@ -87,7 +87,7 @@ final class MachineWriter<S> {
    *
    * @param room the bytes that the command's group can still take
    */
-  void snapshotIfDue(Tip<S> tip, long room) {
+  void snapshotIfDue(MachineState<S> tip, long room) {
     long estimate = tip.eventBytes() + tip.snapshotBytes();
     if (tip.eventBytes() < Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
         || saves.containsKey(tip.id())) {
@@ -139,7 +139,7 @@ final class MachineWriter<S> {
     int length = Math.min(chunkBytes(), left.remaining());
     Payload chunk = new Payload(save.left.type(), left.slice(left.position(), length));
     left.position(left.position() + length);
-    Tip<S> tip = ahead.get(id);
+    MachineState<S> tip = ahead.get(id);
     save.lastChunk = log.nextOffset();
     if (left.hasRemaining()) {
       appendPart(tip, MachineRecords.CHUNK, chunk, 0);
@@ -154,7 +154,7 @@ final class MachineWriter<S> {
 
   /** The record of this tip is committed. */
   @SuppressWarnings("ReferenceEquality") // Comparing states would be slow, and is not needed.
-  void committed(Tip<S> tip) {
+  void committed(MachineState<S> tip) {
     Save save = saves.isEmpty() ? null : saves.get(tip.id());
     if (save == null && ahead.get(tip.id()) == tip) {
       ahead.remove(tip.id());

@@ -3,7 +3,7 @@ package io.tidemark.coordinator.group;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorLog;
-import io.tidemark.coordinator.StateMachine;
+import io.tidemark.coordinator.CoordinatorShard;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.GroupRequest;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * runtime.
  */
 public final class GroupCoordinator
-    implements StateMachine<GroupRequest, GroupResponse, GroupRecord> {
+    implements CoordinatorShard<GroupRequest, GroupResponse, GroupRecord> {
   /**
    * Versions of assignments also increase from one coordinator to the next, because each one starts
    * above all earlier versions.

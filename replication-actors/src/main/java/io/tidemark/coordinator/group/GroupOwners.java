@@ -2,7 +2,7 @@ package io.tidemark.coordinator.group;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorLog;
-import io.tidemark.coordinator.Shares;
+import io.tidemark.coordinator.PrincipalLimits;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.record.ProducerIds;
@@ -16,7 +16,7 @@ final class GroupOwners {
   private final int maxGroups;
   private final Groups groups;
   private final CoordinatorLog<GroupRecord> log;
-  private final Shares shares = new Shares();
+  private final PrincipalLimits shares = new PrincipalLimits();
 
   GroupOwners(int epoch, int maxGroups, Groups groups, CoordinatorLog<GroupRecord> log) {
     this.epoch = epoch;

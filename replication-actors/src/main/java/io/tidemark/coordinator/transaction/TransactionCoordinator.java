@@ -4,7 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.Coordinator;
 import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.CoordinatorSettings;
-import io.tidemark.coordinator.StateMachine;
+import io.tidemark.coordinator.CoordinatorShard;
 import io.tidemark.coordinator.TopicPartitions;
 import io.tidemark.metadata.TopicRestore;
 import io.tidemark.protocol.ControllerRequest;
@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * the client's pause before a retry.
  */
 public final class TransactionCoordinator
-    implements StateMachine<TransactionRequest, TransactionResponse, TransactionRecord> {
+    implements CoordinatorShard<TransactionRequest, TransactionResponse, TransactionRecord> {
   private static final long MAX_WAIT_NANOS = 500_000_000;
 
   private record Call(

@@ -1,7 +1,7 @@
 package io.tidemark.coordinator.transaction;
 
 import io.tidemark.coordinator.CoordinatorLog;
-import io.tidemark.coordinator.Shares;
+import io.tidemark.coordinator.PrincipalLimits;
 import io.tidemark.record.ProducerIds;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +22,7 @@ final class TransactionStore {
   private final Map<String, TransactionMetadata> busy = new TreeMap<>();
 
   private final Set<String> unwritten = new HashSet<>();
-  private final Shares shares = new Shares();
+  private final PrincipalLimits shares = new PrincipalLimits();
   private long checkedMs;
 
   TransactionStore(int epoch, CoordinatorLog<TransactionRecord> log) {
@@ -46,7 +46,7 @@ final class TransactionStore {
     return all;
   }
 
-  Shares shares() {
+  PrincipalLimits shares() {
     return shares;
   }
 

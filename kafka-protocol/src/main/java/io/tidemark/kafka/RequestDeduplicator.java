@@ -26,25 +26,25 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * Removes what a request names for a second time, where a few bytes ask for a large answer. So an
  * answer has each part of the cluster's state at most once. Clients look up answers by their names.
  */
-final class Repeats {
+final class RequestDeduplicator {
   private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
 
   /** The partitions that were named, by the topic's name and id. */
   private final Map<String, Set<Integer>> seen = new HashMap<>();
 
-  private Repeats() {}
+  private RequestDeduplicator() {}
 
   /**
    * @throws InvalidRequestException when no part of the request can be left out
    */
   static void remove(ApiMessage request) {
     if (request instanceof FetchRequestData data) {
-      Repeats all = new Repeats();
+      RequestDeduplicator all = new RequestDeduplicator();
       for (var topic : data.topics()) {
         all.remove(topic.topic() + topic.topicId(), topic.partitions(), it -> it.partition());
       }
     } else if (request instanceof ProduceRequestData data) {
-      Repeats all = new Repeats();
+      RequestDeduplicator all = new RequestDeduplicator();
       for (var topic : data.topicData()) {
         if (all.remove(topic.name() + topic.topicId(), topic.partitionData(), it -> it.index())) {
           throw new InvalidRequestException("a produce request names a partition twice");
@@ -53,11 +53,11 @@ final class Repeats {
     } else if (request instanceof OffsetFetchRequestData data) {
       removeOffsets(data);
     } else if (request instanceof OffsetForLeaderEpochRequestData data) {
-      Repeats all = new Repeats();
+      RequestDeduplicator all = new RequestDeduplicator();
       data.topics()
           .forEach(topic -> all.remove(topic.topic(), topic.partitions(), it -> it.partition()));
     } else if (request instanceof DescribeProducersRequestData data) {
-      Repeats all = new Repeats();
+      RequestDeduplicator all = new RequestDeduplicator();
       data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
     } else if (request instanceof DescribeTransactionsRequestData data) {
       keepFirst(data.transactionalIds(), it -> it);
@@ -74,7 +74,7 @@ final class Repeats {
       requireOnce(data.topics(), it -> it.name());
     } else if (request instanceof OffsetDeleteRequestData data) {
       limit(data.groupId(), data.topics().size());
-      Repeats all = new Repeats();
+      RequestDeduplicator all = new RequestDeduplicator();
       data.topics()
           .forEach(
               topic -> all.remove(topic.name(), topic.partitions(), it -> it.partitionIndex()));
@@ -92,13 +92,13 @@ final class Repeats {
 
   private static void removeOffsets(OffsetFetchRequestData data) {
     if (data.topics() != null) {
-      Repeats all = new Repeats();
+      RequestDeduplicator all = new RequestDeduplicator();
       data.topics().forEach(topic -> all.remove(topic.name(), topic.partitionIndexes(), it -> it));
     }
     keepFirst(data.groups(), it -> it.groupId());
     for (var group : data.groups()) {
       if (group.topics() != null) {
-        Repeats all = new Repeats();
+        RequestDeduplicator all = new RequestDeduplicator();
         for (var topic : group.topics()) {
           all.remove(topic.name() + topic.topicId(), topic.partitionIndexes(), it -> it);
         }

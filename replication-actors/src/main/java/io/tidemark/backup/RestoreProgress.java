@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * Watches the replicas that read a backup, and opens each topic when all its live replicas are
  * complete. Replicas that are down catch up from the leaders later.
  */
-final class Filling {
+final class RestoreProgress {
 
   /**
    * @param lost names a missing or damaged object; null for none
@@ -45,7 +45,7 @@ final class Filling {
   private final long total;
   private long missing;
 
-  Filling(BackupPort port, Rounds rounds, BackupSettings settings, Cut cut) {
+  RestoreProgress(BackupPort port, Rounds rounds, BackupSettings settings, Cut cut) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;

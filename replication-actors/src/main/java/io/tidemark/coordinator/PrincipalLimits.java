@@ -9,7 +9,7 @@ import java.util.Set;
  * Counts a coordinator's groups or transactional ids by the number of their principal. A principal
  * gets at most half of the room that the others leave, so it can never lock them out.
  */
-public final class Shares {
+public final class PrincipalLimits {
   private final Map<String, Integer> principals = new HashMap<>();
   private final Map<Integer, Integer> counts = new HashMap<>();
 

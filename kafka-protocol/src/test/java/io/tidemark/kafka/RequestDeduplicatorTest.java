@@ -20,7 +20,7 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.junit.jupiter.api.Test;
 
-class RepeatsTest {
+class RequestDeduplicatorTest {
   private static OffsetFetchRequestTopics topic(String name, Integer... partitions) {
     return new OffsetFetchRequestTopics()
         .setName(name)
@@ -38,7 +38,7 @@ class RepeatsTest {
     request.groups().add(group("b", List.of(topic("t", 0))));
     request.groups().add(group("a", null));
 
-    Repeats.remove(request);
+    RequestDeduplicator.remove(request);
 
     assertEquals(
         List.of(
@@ -55,7 +55,7 @@ class RepeatsTest {
     }
     request.topicData().forEach(it -> it.partitionData().add(new PartitionProduceData()));
 
-    assertThrows(InvalidRequestException.class, () -> Repeats.remove(request));
+    assertThrows(InvalidRequestException.class, () -> RequestDeduplicator.remove(request));
   }
 
   /** Kafka's own collection would take days. */
@@ -90,7 +90,7 @@ class RepeatsTest {
       request.topics().add(topic);
     }
 
-    Repeats.remove(request);
+    RequestDeduplicator.remove(request);
 
     assertEquals(
         List.of(1, 0, 0), request.topics().stream().map(it -> it.partitions().size()).toList());

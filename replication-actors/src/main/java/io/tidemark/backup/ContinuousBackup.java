@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * The continuous backup: it takes cuts, writes each when its records are in the store, and lets old
  * ones expire. Cuts that still wait end with this controller.
  */
-final class Cuts {
+final class ContinuousBackup {
 
   /** They wait for the leaders' next uploads, and for the end of open transactions. */
   private static final int MAX_PENDING = 32;
@@ -66,7 +66,8 @@ final class Cuts {
   /** Counts the failures of the store and of uploads; {@code status} has the last one. */
   private long failures;
 
-  Cuts(BackupPort port, Rounds rounds, BackupSettings settings, BooleanSupplier mayExpire) {
+  ContinuousBackup(
+      BackupPort port, Rounds rounds, BackupSettings settings, BooleanSupplier mayExpire) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;

@@ -11,7 +11,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
  * The parts of one administrative request. They run one after the other, so that a large request
  * cannot fill the queues that brokers need, too.
  */
-public final class Steps {
+public final class SequentialCalls {
   private final List<Supplier<CompletableFuture<?>>> steps = new ArrayList<>();
 
   public <T> void add(Supplier<CompletableFuture<T>> step, Consumer<T> result) {

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * @param <A> type of answers
  * @param <R> type of records
  */
-public interface StateMachine<Q, A, R extends CoordinatorRecord> {
+public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   /** The first record of this coordinator. It changes no state. */
   R started();
 

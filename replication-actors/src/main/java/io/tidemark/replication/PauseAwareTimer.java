@@ -7,7 +7,7 @@ package io.tidemark.replication;
  * <p>The owner looks four times within the limit. A longer gap between two looks was a pause, and
  * counts as little more than a quarter.
  */
-public final class Patience {
+public final class PauseAwareTimer {
   private static final int LOOKS = 4;
 
   /** A replica is slow if it needs this many times longer than the others, on top of their time. */
