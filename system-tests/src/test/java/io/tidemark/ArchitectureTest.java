@@ -45,7 +45,6 @@ class ArchitectureTest {
           "common",
           "protocol",
           "client.core",
-          "cluster.journal",
           "machine.core",
           "entities.lease",
           "management.status");
@@ -129,6 +128,19 @@ class ArchitectureTest {
             .collect(toCollection(TreeSet::new));
 
     assertEquals(new TreeSet<>(DISK_ACCESS.keySet()), impure);
+  }
+
+  /** Its callers chain futures, which the simulator completes on its one thread. */
+  @Test
+  void the_cores_of_the_replicated_journal_are_pure_except_for_futures() {
+    Set<String> found =
+        impurities(classes.stream().filter(it -> packageOf(it).equals("cluster.journal")));
+    found.removeIf(
+        it ->
+            it.matches(".*java.util.concurrent.(Complet|ConcurrentHashMap).*")
+                && !it.contains("Async"));
+
+    assertEquals(Set.of(), found);
   }
 
   @Test
