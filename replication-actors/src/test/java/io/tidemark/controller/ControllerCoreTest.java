@@ -191,6 +191,22 @@ class ControllerCoreTest {
   }
 
   @Test
+  void a_controller_with_a_full_queue_unfences_a_healthy_node_before_it_is_ended() {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.tickAt(controller.now + 60 * SECOND);
+    controller.holdCommits();
+    for (int i = 0; i < ControllerSettings.DEFAULT.maxPendingReplies(); i++) {
+      controller.post(new InitProducerId());
+    }
+    assertTrue(controller.image.brokers().get(1).fenced());
+
+    var heartbeat = new Heartbeat(1, controller.epoch(1), controller.image.nextOffset(), false);
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat));
+    assertFalse(controller.image.brokers().get(1).fenced());
+  }
+
+  @Test
   void the_same_incarnation_registers_once() {
     ControllerFixture controller = new ControllerFixture();
     BrokerRegistered first = (BrokerRegistered) controller.register(1, 1, true);

@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.Voter;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -295,6 +296,31 @@ class VotingTest {
     assertEquals(
         List.of(new QuorumEffect.SendEnd(3, new EndQuorumEpoch(6, -1, directory(3), List.of(3)))),
         member.all(QuorumEffect.SendEnd.class));
+  }
+
+  @Test
+  void a_voter_applies_what_its_last_write_commits_although_its_role_has_ended() {
+    LoneMember member = LoneMember.restartedWith(knewLeader(5, 3));
+    member.flushesAtOnce = false;
+    var written = (LogEvent.BatchesAppended) records(5, 0, 3, 3);
+    member.give(
+        new QuorumInput.Answered(1, FetchResponse.of(3, 0, 3, 5).withRecords(written.batches())));
+
+    member.give(new QuorumInput.VoteArrived(1, request(6, 2, -1, 0, false))).flush().flush();
+
+    assertEquals(3, member.disk.state().highWatermark());
+    assertEquals(3, member.only(QuorumEffect.HighWatermarkMoved.class).highWatermark());
+  }
+
+  @Test
+  void a_new_voter_that_still_takes_itself_for_an_observer_helps_to_replace_a_dead_leader() {
+    UUID added = new UUID(8, 8);
+    LoneMember member = LoneMember.restarted(added, knewLeader(5, 3));
+    member.give(new QuorumInput.Answered(1, FetchResponse.of(0, 0, 3, 5)));
+    VoteRequest preVote = new VoteRequest(5, 2, directory(2), 1, added, 5, 9, true);
+
+    assertFalse(member.vote(preVote).granted());
+    assertTrue(member.pass(2_000).vote(preVote).granted());
   }
 
   @Test

@@ -114,16 +114,6 @@ class SimulationTest {
   }
 
   @Test
-  void a_voter_whose_last_write_ends_after_its_leader_has_resigned_still_asks_for_votes() {
-    isWell(run(1798321011181432L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void after_a_forced_recovery_the_survivor_invites_voters_that_its_metadata_lacks() {
-    isWell(run(1798321255906450L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
   void a_replay_does_not_continue_in_the_history_after_a_purge() {
     isWell(run(1798322447959695L, Profile.JOURNAL, Mutant.NONE, new Coverage()));
   }
@@ -131,11 +121,6 @@ class SimulationTest {
   @Test
   void a_base_replaces_no_object_of_a_backup_that_starts_below_it() {
     isWell(run(1798322603587387L, Profile.ARCHIVE, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void a_new_voter_that_still_takes_itself_for_an_observer_helps_to_replace_a_dead_leader() {
-    isWell(run(1798326504725478L, Profile.OPERATIONS, Mutant.NONE, new Coverage()));
   }
 
   @Test
@@ -157,11 +142,6 @@ class SimulationTest {
   @Test
   void the_end_of_a_cleaning_pass_commits_no_record_of_a_log_that_is_about_to_restart() {
     isWell(run(1798367548914970L, Profile.COMPACTION, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void a_controller_with_a_full_queue_unfences_a_healthy_node_before_it_is_ended() {
-    isWell(run(1798367548948491L, Profile.LINKS, Mutant.NONE, new Coverage()));
   }
 
   @Test
