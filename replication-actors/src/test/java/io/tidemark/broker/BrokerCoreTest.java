@@ -243,6 +243,23 @@ class BrokerCoreTest {
   }
 
   @Test
+  void the_only_log_of_a_partition_goes_offline_when_it_is_damaged_during_a_restore() {
+    apply(
+        new MetadataRecord.TopicRestored(BAD.topicId(), true),
+        new MetadataRecord.PartitionChanged(
+            BAD,
+            new PartitionState(
+                List.of(SELF), List.of(), List.of(), PartitionState.NO_LEADER, 2, 2, false)));
+    effects.clear();
+
+    give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
+
+    assertEquals(
+        List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
+        asked(ReportReplicas.class));
+  }
+
+  @Test
   void damage_that_is_found_again_and_again_is_repaired_and_logged_once() {
     List<Integer> both = List.of(SELF, 4);
     apply(

@@ -285,7 +285,7 @@ class ArchiveScenariosTest {
 
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] ^= 1;
-      assertLost("the object memory:cluster/topic-0/" + name + " is damaged");
+      assertLost("the object memory:" + partition.folder.path() + name + " is damaged");
       assertThrows(
           ObjectStoreException.class, () -> ArchivedObject.open(partition.folder, name).verify());
       bytes[i] ^= 1;
@@ -302,7 +302,7 @@ class ArchiveScenariosTest {
     lead(1, 2, 1);
     writeAndUpload("b");
 
-    assertLost("the object with offset 0 in memory:cluster/topic-0/ is missing");
+    assertLost("the object with offset 0 in memory:" + partition.folder.path() + " is missing");
     assertEquals(0, partition.log(1).startOffset());
     assertEquals("1-2@2", partition.objects());
   }
@@ -456,5 +456,24 @@ class ArchiveScenariosTest {
     ArchivedLog.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
 
     assertEquals("base:0-2@1", partition.objects());
+  }
+
+  @Test
+  void a_restored_tiered_log_ignores_a_deletion_after_the_backup() {
+    given(tiered(), 1);
+    lead(1, 1, 1);
+    writeAndUpload("a", "b");
+    partition.write("c");
+    LogRange backup = LogRange.of(partition.log(1), 3);
+    scenario.deleteBefore(1, 1);
+    partition.pass(2 * INTERVAL_MS);
+    assertEquals("0-2@1 2-3@1", partition.objects());
+
+    List<Long> startsForLateReplicas =
+        partition.restored(backup).remote().stream()
+            .map(it -> ArchivedObject.open(partition.folder, it).trailer().state().startOffset())
+            .toList();
+
+    assertEquals(List.of(0L), startsForLateReplicas);
   }
 }

@@ -10,25 +10,37 @@ import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.archive.PartitionFolder;
 import io.tidemark.archive.ReadCache;
 import io.tidemark.archive.RemoteLog;
+import io.tidemark.catalog.Catalog;
+import io.tidemark.catalog.Cut;
+import io.tidemark.catalog.RestoredLog;
 import io.tidemark.common.Acks;
+import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CompactionSettings;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Tiering;
 import io.tidemark.metadata.TimestampRules;
+import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.MetadataRecord.TopicCreated;
+import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.RestoreState;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaScenario;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Assertions;
 
 /** The replicas of a partition with an object store. A test says when the store works. */
 final class ArchivedPartition {
   static final long INTERVAL_MS = 1_000;
+  static final UUID CLUSTER = new UUID(1, 1);
   static final long ALL = TopicRules.UNLIMITED;
 
   /** A task that the store has not begun. */
@@ -36,7 +48,8 @@ final class ArchivedPartition {
 
   final ReplicaScenario scenario;
   final MemoryStore store = new MemoryStore();
-  final PartitionFolder folder = new PartitionFolder(store, "cluster/topic-0/");
+  final Catalog catalog = new Catalog(store);
+  final PartitionFolder folder = catalog.folder(CLUSTER, ReplicaScenario.PARTITION);
   final Deque<Task> tasks = new ArrayDeque<>();
   private final Deque<Runnable> reads = new ArrayDeque<>();
   boolean storeIsAway;
@@ -174,5 +187,22 @@ final class ArchivedPartition {
       next += records.size();
     }
     return all;
+  }
+
+  /** Restores a backup of this range, as a tiered topic. */
+  RestoredLog restored(LogRange range) {
+    PartitionId id = ReplicaScenario.PARTITION;
+    Backup backup = new Backup(CLUSTER, 1, 0);
+    var topic =
+        new TopicCreated("orders", id.topicId(), Map.of(TopicConfig.REMOTE_STORAGE, "true"));
+    catalog.write(
+        new Cut(
+            backup,
+            MetadataImage.EMPTY.apply(0, topic),
+            Map.of(id, new Cut.Part(range, range.end()))));
+    var restore =
+        new RestoreState(
+            RestoreState.Phase.FILLING, "", backup, 0, RestoreState.Copy.NONE, true, 0);
+    return new RestoredLog(url -> catalog, restore, id);
   }
 }

@@ -232,6 +232,27 @@ class JournalScenariosTest {
   }
 
   @Test
+  void a_replay_does_not_continue_in_the_history_after_a_purge() {
+    run(
+        () -> {
+          sim.journal.pageBytes = 0;
+          writeUpTo(8);
+          other.port.beforeRead =
+              walk -> {
+                boolean readsForwards = walk.maxBytes() == Integer.MAX_VALUE;
+                if (readsForwards) {
+                  other.port.beforeRead = later -> {};
+                  await(user.purge(ID));
+                  writeUpTo(8);
+                  sim.nodes().forEach(this::clean);
+                }
+              };
+
+          assertEquals(ErrorCode.INVALID_REQUEST, errorOf(other.recover(ID)));
+        });
+  }
+
+  @Test
   void j08_a_snapshot_counts_only_with_its_last_part_also_across_a_fail_over() {
     StreamId snapshots = StreamId.Kind.SNAPSHOTS.of(ID);
     run(

@@ -114,29 +114,9 @@ class SimulationTest {
   }
 
   @Test
-  void a_replay_does_not_continue_in_the_history_after_a_purge() {
-    isWell(run(1798322447959695L, Profile.JOURNAL, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void a_base_replaces_no_object_of_a_backup_that_starts_below_it() {
-    isWell(run(1798322603587387L, Profile.ARCHIVE, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void a_restore_ends_although_the_only_log_of_a_partition_is_damaged() {
-    isWell(run(1798357481144441L, Profile.BACKUP, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
   void an_observer_finds_the_successor_of_a_controller_whose_disk_is_slow_or_full() {
     isWell(run(1798364360079483L, Profile.DISKS, Mutant.NONE, new Coverage()));
     isWell(run(1798364517208193L, Profile.DISKS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void a_late_replica_of_a_restored_tiered_topic_ignores_a_deletion_after_the_backup() {
-    isWell(run(1798366773184300L, Profile.BACKUP, Mutant.NONE, new Coverage()));
   }
 
   @Test
