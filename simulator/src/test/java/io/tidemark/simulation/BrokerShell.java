@@ -21,6 +21,7 @@ import io.tidemark.replication.RetryPacer;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
 import io.tidemark.simulation.Scheduler.Kind;
+import io.tidemark.standby.StandbySet;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -56,7 +57,7 @@ final class BrokerShell {
   final CoordinatorRuntimeShell coordinators;
 
   private final Map<PartitionId, StandbyShell> standbys = new LinkedHashMap<>();
-  private long standbysOffset;
+  final StandbySet standbySet;
   private int controller = -1;
   private long nextToken;
   private final Deque<Runnable> viewsInFlight = new ArrayDeque<>();
@@ -67,6 +68,8 @@ final class BrokerShell {
   BrokerShell(Node node, boolean clean, List<PartitionId> lost) {
     this.node = node;
     this.sim = node.sim;
+    this.standbySet = new StandbySet(node.id);
+    standbySet.host(MachineWatch.TOPIC);
     this.repairs = new RepairShell(this);
     long bytes = sim.shape.throttleBytes();
     this.throttle =
@@ -114,6 +117,7 @@ final class BrokerShell {
 
   private void tick() {
     repairs.scrub();
+    give(new BrokerInput.StandbysLoaded(standbySet.loaded(node.clock())));
     give(node.checkDisk());
     give(new BrokerInput.TimePassed());
     node.after(TICK, Kind.TIMER, "broker tick", this::tick);
@@ -172,32 +176,16 @@ final class BrokerShell {
     if (coordinators != null) {
       coordinators.imageChanged(sim.rules.coordinated(newer));
     }
-    if (sim.profile.hasMachines() && newer.nextOffset() >= standbysOffset) {
-      hostStandbys(newer);
-    }
-  }
-
-  private void hostStandbys(MetadataImage image) {
-    standbysOffset = image.nextOffset();
-    for (PartitionId id : image.partitionsOf(MachineWatch.TOPIC)) {
-      if (image.partition(id).replicas().contains(node.id)) {
-        standbys.computeIfAbsent(id, it -> new StandbyShell(this, it)).runtime.imageChanged(image);
-      } else if (standbys.containsKey(id)) {
-        standbys.remove(id).runtime.stop();
-        reportStandbys();
-      }
+    StandbySet.Changes changes = standbySet.imageChanged(newer);
+    changes.stopped().forEach(it -> standbys.remove(it).runtime.stop());
+    for (PartitionId id : changes.told()) {
+      standbys.computeIfAbsent(id, it -> new StandbyShell(this, it)).runtime.imageChanged(newer);
     }
   }
 
   /** Null when this broker has none for the partition. */
   StandbyShell standby(PartitionId partition) {
     return standbys.get(partition);
-  }
-
-  void reportStandbys() {
-    give(
-        new BrokerInput.StandbysLoaded(
-            standbys.keySet().stream().filter(it -> standbys.get(it).isLoaded()).toList()));
   }
 
   void controllerMoved(int leader) {

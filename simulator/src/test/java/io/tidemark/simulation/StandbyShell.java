@@ -59,14 +59,11 @@ final class StandbyShell {
   }
 
   private void ticked(StandbyStatus newer) {
-    boolean wasLoaded = isLoaded();
+    broker.standbySet.reported(newer, broker.node().clock());
     status = newer;
     ticks++;
     if (newer.state() instanceof MachinesStatus) {
       broker.node().sim.machines.ticked(broker.node(), newer);
-    }
-    if (isLoaded() != wasLoaded) {
-      broker.node().after(1, Scheduler.Kind.LOCAL, "loaded", broker::reportStandbys);
     }
   }
 

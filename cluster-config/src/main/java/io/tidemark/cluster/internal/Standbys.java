@@ -20,6 +20,7 @@ import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.Standby;
+import io.tidemark.standby.StandbySet;
 import io.tidemark.standby.StandbyStatus;
 import io.tidemark.standby.StateHost;
 import java.time.Duration;
@@ -69,7 +70,7 @@ public final class Standbys implements NodeObserver {
   private static final class Running {
     private final StandbyInbox inbox = new StandbyInbox();
     private ActorRef<CoordinatorRuntimeActor.Command> actor;
-    private MetadataImage told = MetadataImage.EMPTY;
+
     private volatile StandbyStatus status;
   }
 
@@ -80,12 +81,14 @@ public final class Standbys implements NodeObserver {
   private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
   private final Map<String, SessionClient> clients = new ConcurrentHashMap<>();
   private final Set<String> warned = new HashSet<>();
-  private MetadataImage image = MetadataImage.EMPTY;
+  private final StandbySet set;
 
   Standbys(ActorSystem<?> system, Parts node) {
     this.system = system;
     this.node = node;
     this.nodes = new ClusterNodes(system, List.of(node.address()));
+    this.set = new StandbySet(node.self());
+    node.replicas().setLoaded(this::loaded);
   }
 
   /**
@@ -106,11 +109,12 @@ public final class Standbys implements NodeObserver {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
     node.registered().thenRun(() -> create(topic, partitions, configs, false));
-    metadataChanged(image);
+    apply(set.host(topic));
   }
 
   private synchronized void create(
       String topic, int partitions, Map<String, String> configs, boolean hasWarned) {
+    MetadataImage image = set.image();
     if (image.topicsByName().containsKey(topic)) {
       return;
     }
@@ -155,22 +159,20 @@ public final class Standbys implements NodeObserver {
 
   @Override
   public synchronized void metadataChanged(MetadataImage newer) {
-    if (newer.nextOffset() < image.nextOffset()) {
-      return;
-    }
-    image = newer;
-    running.keySet().stream().filter(it -> !isHere(it)).toList().forEach(this::stop);
-    hosted.forEach(
-        (topic, kind) -> {
-          if (image.topicsByName().containsKey(topic)) {
-            image.partitionsOf(topic).stream().filter(this::isHere).forEach(it -> tell(it, kind));
-            warnOfFewReplicas(topic);
-          }
-        });
+    apply(set.imageChanged(newer));
+  }
+
+  private void apply(StandbySet.Changes changes) {
+    changes.stopped().forEach(this::stop);
+    changes.told().forEach(this::tell);
+    hosted.keySet().stream()
+        .filter(set.image().topicsByName()::containsKey)
+        .forEach(this::warnOfFewReplicas);
   }
 
   /** A cluster with one voter may have had only one node when the topic was created. */
   private void warnOfFewReplicas(String topic) {
+    MetadataImage image = set.image();
     int possible = Math.min(REPLICAS, image.activeBrokers().size());
     PartitionId first = new PartitionId(image.topicsByName().get(topic).id(), 0);
     PartitionState state = image.partition(first);
@@ -183,23 +185,11 @@ public final class Standbys implements NodeObserver {
     }
   }
 
-  private boolean isHere(PartitionId partition) {
-    PartitionState state = image.partition(partition);
-    return state != null && state.replicas().contains(node.self());
-  }
-
-  /** Only what concerns the standby, because its mailbox grows while a handler blocks. */
-  private void tell(PartitionId partition, Hosted kind) {
+  private void tell(PartitionId partition) {
+    Hosted kind = hosted.get(set.image().topicsById().get(partition.topicId()).name());
     Running one = running.computeIfAbsent(partition, it -> start(it, kind));
-    if (one != null
-        && (!image.partition(partition).equals(one.told.partition(partition))
-            || !image.brokers().equals(one.told.brokers())
-            || !image
-                .topicsById()
-                .get(partition.topicId())
-                .equals(one.told.topicsById().get(partition.topicId())))) {
-      one.told = image;
-      one.actor.tell(new CoordinatorRuntimeActor.ImageChanged(image));
+    if (one != null) {
+      one.actor.tell(new CoordinatorRuntimeActor.ImageChanged(set.image()));
     }
   }
 
@@ -211,10 +201,7 @@ public final class Standbys implements NodeObserver {
             node.self(),
             partition,
             kind.state(),
-            status -> {
-              one.status = status;
-              node.replicas().setLoaded(partition, validityOf(status));
-            },
+            status -> reported(one, status),
             SessionRequest.SESSION_TIMEOUT_NANOS,
             Storage.get(system)::diskFull);
     CoordinatorRuntimeActor.Setup setup =
@@ -241,22 +228,22 @@ public final class Standbys implements NodeObserver {
     return one;
   }
 
-  /**
-   * A follower whose handler blocks stops reporting, and must not be elected. A blocked leader
-   * stays: its command would be retried on the next leader, and block that one, too.
-   */
-  private static Duration validityOf(StandbyStatus status) {
-    if (!status.loaded()) {
-      return Duration.ZERO;
-    }
-    return status.leads() ? Duration.ofDays(365) : Duration.ofSeconds(3);
+  private synchronized void reported(Running one, StandbyStatus status) {
+    one.status = status;
+    set.reported(status, System.nanoTime());
+  }
+
+  private synchronized List<PartitionId> loaded() {
+    return set.loaded(System.nanoTime());
   }
 
   private void stop(PartitionId partition) {
     Running one = running.remove(partition);
-    node.replicas().detach(partition);
-    one.actor.tell(new CoordinatorRuntimeActor.Stop());
-    one.inbox.close();
+    if (one != null) {
+      node.replicas().detach(partition);
+      one.actor.tell(new CoordinatorRuntimeActor.Stop());
+      one.inbox.close();
+    }
   }
 
   @Override

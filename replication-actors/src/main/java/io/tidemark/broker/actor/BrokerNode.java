@@ -150,7 +150,6 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private final long origin = System.nanoTime();
   private Consumer<ReplicaMessage.ControllerAsk> controller;
-  private List<PartitionId> loadedStandbys = List.of();
   private long nextToken;
 
   private BrokerNode(
@@ -365,11 +364,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
   private Behavior<BrokerMessage> onTick(Tick tick) {
 
-    List<PartitionId> loaded = running.loaded();
-    if (!loaded.equals(loadedStandbys)) {
-      loadedStandbys = loaded;
-      run(new BrokerInput.StandbysLoaded(loaded));
-    }
+    run(new BrokerInput.StandbysLoaded(running.loaded()));
     run(disk.check());
     return run(new BrokerInput.TimePassed());
   }

@@ -16,7 +16,6 @@ import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replica.ReplicaStatus;
 import io.tidemark.replica.TopicRules;
 import io.tidemark.wire.ReplicaMessage;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The replicas that run in this process. Each replica adds and removes itself. Others in the
@@ -87,8 +87,7 @@ public final class LocalReplicas {
   private final Map<PartitionId, BiConsumer<SessionRequest, Consumer<Response>>> standbys =
       new ConcurrentHashMap<>();
 
-  /** When each loaded standby must have reported again, on the clock of {@link System#nanoTime}. */
-  private final Map<PartitionId, Long> loadedUntil = new ConcurrentHashMap<>();
+  private volatile Supplier<List<PartitionId>> loaded = List::of;
 
   /** From now on, the partition's replica passes session requests to this standby. */
   public void attach(
@@ -98,24 +97,15 @@ public final class LocalReplicas {
 
   public void detach(PartitionId partition) {
     standbys.remove(partition);
-    loadedUntil.remove(partition);
   }
 
-  /**
-   * The partition's standby could lead at once. That counts for this long; zero if it could not.
-   */
-  public void setLoaded(PartitionId partition, Duration validity) {
-    if (standbys.containsKey(partition)) {
-      loadedUntil.put(partition, System.nanoTime() + validity.toNanos());
-    }
+  public void setLoaded(Supplier<List<PartitionId>> source) {
+    loaded = source;
   }
 
   /** The partitions with loaded standbys. */
   public List<PartitionId> loaded() {
-    long now = System.nanoTime();
-    return standbys.keySet().stream()
-        .filter(it -> loadedUntil.getOrDefault(it, now) - now > 0)
-        .toList();
+    return loaded.get();
   }
 
   void askStandby(SessionRequest request, Consumer<Response> answer) {
