@@ -12,10 +12,10 @@ object Show {
   case object Accepted extends Answer
   final case class Rejected(reason: String) extends Answer
 
-  final case class Hold(seat: Int, customer: String) extends Command[Answer]
-  final case class Pay(seat: Int, customer: String) extends Command[Answer]
-  final case class Expire(seat: Int) extends Command[Answer]
-  case object GetTaken extends Query[Set[Int]]
+  final case class Hold(seat: Int, customer: String) extends Command[Seats, Answer]
+  final case class Pay(seat: Int, customer: String) extends Command[Seats, Answer]
+  final case class Expire(seat: Int) extends Command[Seats, Answer]
+  case object GetTaken extends Query[Seats, Set[Int]]
 
   sealed trait Event
   final case class Booked(seat: Int, booking: Booking) extends Event

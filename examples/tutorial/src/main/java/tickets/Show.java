@@ -9,7 +9,7 @@ import org.pcollections.PMap;
 
 /** The seats of one show. A seat is sold once. */
 final class Show {
-  record Buy(int seat, String customer) implements Command<Boolean> {}
+  record Buy(int seat, String customer) implements Command<Seats, Boolean> {}
 
   record Sold(int seat, String customer) {}
 

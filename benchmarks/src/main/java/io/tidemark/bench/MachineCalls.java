@@ -51,7 +51,7 @@ final class MachineCalls {
   final Tally tally = new Tally(1);
 
   private final Plan plan;
-  private final List<MachineRef> counters;
+  private final List<MachineRef<Long>> counters;
   private final ReplicatedMap<ByteBuffer> map;
   private final List<String> keys = IntStream.range(0, KEYS).mapToObj(it -> "key-" + it).toList();
   private final Semaphore window;
@@ -66,7 +66,7 @@ final class MachineCalls {
 
   MachineCalls(Machines machines, Plan plan) {
     this.plan = plan;
-    MachineSet set = machines.init(BenchMachines.counters(plan.partitions()));
+    MachineSet<Long> set = machines.init(BenchMachines.counters(plan.partitions()));
     counters = keys.stream().map(set::refFor).toList();
     map = BenchMachines.map(machines, plan.partitions());
     window = new Semaphore(plan.inFlight());

@@ -88,7 +88,7 @@ class ReadmeExamplesTest {
 
   @Test
   void the_counter_hands_out_each_number_once() {
-    record Add(long n) implements Command<Long> {}
+    record Add(long n) implements Command<Long, Long> {}
     record Added(long n) {}
 
     MachineType<Added, Long> counter =
@@ -98,7 +98,7 @@ class ReadmeExamplesTest {
                 (sum, add, effect) -> effect.persist(new Added(add.n())).thenReply(now -> now))
             .onEvent(Added.class, (sum, added) -> sum + added.n());
 
-    MachineRef invoices = Machines.get(system).init(counter).refFor("invoices");
+    MachineRef<Long> invoices = Machines.get(system).init(counter).refFor("invoices");
     CompletionStage<Long> number = invoices.ask(new Add(1));
 
     assertEquals(1, result(number));

@@ -127,7 +127,7 @@ class JavaClientTest {
     }
   }
 
-  record Rename(String name) implements Command<String> {}
+  record Rename(String name) implements Command<String, String> {}
 
   @Test
   void a_consumer_reads_the_event_of_a_machine_as_json() {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Effect<E, S, R> {
   /** A timer to start, or without a command, to cancel. It has a delay or a time. */
-  record Timer(String key, @Nullable Command<?> command, long delayMs, long atMs) {}
+  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long atMs) {}
 
   final List<E> events;
   final List<Timer> timers;
@@ -54,7 +54,7 @@ public final class Effect<E, S, R> {
      * @param key replaces this machine's timer with the same key
      * @param delay from zero to 100 years
      */
-    public Builder<E, S> startTimer(String key, Command<?> command, Duration delay) {
+    public Builder<E, S> startTimer(String key, Command<? super S, ?> command, Duration delay) {
       if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
         throw new IllegalArgumentException(
             "timer '%s' has the delay %s; allowed: zero to 100 years".formatted(key, delay));
@@ -67,7 +67,7 @@ public final class Effect<E, S, R> {
      * Like {@link #startTimer}, but fires when the leader's wall clock reaches a time. A new leader
      * does not delay it.
      */
-    public Builder<E, S> startTimerAt(String key, Command<?> command, Instant time) {
+    public Builder<E, S> startTimerAt(String key, Command<? super S, ?> command, Instant time) {
       long atMs = Math.max(0, time.plusNanos(999_999).toEpochMilli());
       return with(new Timer(key, Objects.requireNonNull(command, "command"), -1, atMs));
     }

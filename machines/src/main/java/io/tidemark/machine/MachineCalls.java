@@ -114,7 +114,7 @@ final class MachineCalls {
    * Answers a query after a change at or above the position, or after some seconds. Empty after a
    * time-out.
    */
-  <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<R> query, long position) {
+  <R> CompletionStage<Optional<Reply<R>>> awaitChange(String id, Query<?, R> query, long position) {
     CompletableFuture<Reply<R>> result = new CompletableFuture<>();
     start(new Call(Kind.WATCH, id, "", query, position, WATCH_TIMEOUT), result);
     return result.handle(

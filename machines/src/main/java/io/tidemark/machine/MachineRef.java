@@ -23,8 +23,10 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>Each command runs once, through retries and fail-overs. The commands of one {@code MachineSet}
  * to one machine run in the order of the calls (M5). Calls fail with {@link MachineException}.
  * Their stages complete on an actor's thread: do not block in a callback.
+ *
+ * @param <S> type of the state
  */
-public final class MachineRef {
+public final class MachineRef<S> {
   private final MachineCalls calls;
   private final String id;
   private final Duration timeout;
@@ -41,11 +43,11 @@ public final class MachineRef {
   }
 
   /** The same machine with another time limit for each call, including its retries. */
-  public MachineRef withTimeout(Duration limit) {
+  public MachineRef<S> withTimeout(Duration limit) {
     if (limit.toMillis() < 1 || limit.toDays() > 365) {
       throw new IllegalArgumentException("time-out " + limit + "; allowed: 1 ms to 365 days");
     }
-    return new MachineRef(calls, id, limit);
+    return new MachineRef<>(calls, id, limit);
   }
 
   /**
@@ -53,7 +55,7 @@ public final class MachineRef {
    *
    * @param <R> type of the reply
    */
-  public <R> CompletionStage<R> ask(Command<R> command) {
+  public <R> CompletionStage<R> ask(Command<? super S, R> command) {
     return call(Kind.COMMANDS, "", command, 0);
   }
 
@@ -65,7 +67,7 @@ public final class MachineRef {
    * @param idempotencyKey 1 to 1,000 characters; kept for a day by default
    * @param <R> type of the reply
    */
-  public <R> CompletionStage<R> ask(Command<R> command, String idempotencyKey) {
+  public <R> CompletionStage<R> ask(Command<? super S, R> command, String idempotencyKey) {
     return call(Kind.COMMANDS, MachineCall.checked("idempotency key", idempotencyKey), command, 0);
   }
 
@@ -75,7 +77,7 @@ public final class MachineRef {
    *
    * @param <R> type of the answer
    */
-  public <R> CompletionStage<R> ask(Query<R> query) {
+  public <R> CompletionStage<R> ask(Query<? super S, R> query) {
     return call(Kind.READ, "", query, 0);
   }
 
@@ -84,7 +86,7 @@ public final class MachineRef {
    *
    * @param <R> type of the reply
    */
-  public <R> void tell(Command<R> command, ActorRef<StatusReply<R>> replyTo) {
+  public <R> void tell(Command<? super S, R> command, ActorRef<StatusReply<R>> replyTo) {
     CompletableFuture<MachineCalls.Reply<R>> result = new CompletableFuture<>();
     // Before the call begins, so that the replies keep their order.
     result.whenComplete(
@@ -104,7 +106,7 @@ public final class MachineRef {
    * @param <C> type of the commands
    * @param <R> type of the replies
    */
-  public <R, C extends Command<R>> Flow<C, R, NotUsed> flow(int inFlight) {
+  public <R, C extends Command<? super S, R>> Flow<C, R, NotUsed> flow(int inFlight) {
     return Flow.<C>create().mapAsync(inFlight, command -> ask(command));
   }
 
@@ -114,7 +116,7 @@ public final class MachineRef {
    *
    * @param <R> type of the answer
    */
-  public <R> CompletionStage<R> askLocal(Query<R> query) {
+  public <R> CompletionStage<R> askLocal(Query<? super S, R> query) {
     return askLocal(query, 0);
   }
 
@@ -124,7 +126,7 @@ public final class MachineRef {
    * @param position that caller's {@link #position} for this machine
    * @param <R> type of the answer
    */
-  public <R> CompletionStage<R> askLocal(Query<R> query, long position) {
+  public <R> CompletionStage<R> askLocal(Query<? super S, R> query, long position) {
     return call(Kind.READ_LOCAL, "", query, position);
   }
 
@@ -139,7 +141,7 @@ public final class MachineRef {
    *
    * @param <R> type of the answer, which must not be null
    */
-  public <R> Source<R, NotUsed> watch(Query<R> query) {
+  public <R> Source<R, NotUsed> watch(Query<? super S, R> query) {
     return Source.<Long, Optional<MachineCalls.Reply<R>>>unfoldAsync(
             0L,
             position ->

@@ -11,8 +11,12 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** All machines of one type. Thread-safe. */
-public final class MachineSet {
+/**
+ * All machines of one type. Thread-safe.
+ *
+ * @param <S> type of the state
+ */
+public final class MachineSet<S> {
   private final TypeLogic<?> logic;
   private final MachineCalls calls;
   private final Duration timeout;
@@ -29,8 +33,8 @@ public final class MachineSet {
    *
    * @param id 1 to 1,000 characters
    */
-  public MachineRef refFor(String id) {
-    return new MachineRef(calls, MachineCall.checked("machine ID", id), timeout);
+  public MachineRef<S> refFor(String id) {
+    return new MachineRef<>(calls, MachineCall.checked("machine ID", id), timeout);
   }
 
   /**

@@ -84,7 +84,7 @@ public final class MachineType<E, S> {
    * @param <R> type of the reply
    * @param <C> type of the command
    */
-  public <R, C extends Command<R>> MachineType<E, S> onCommand(
+  public <R, C extends Command<? super S, R>> MachineType<E, S> onCommand(
       Class<C> type, CommandHandler<E, S, C, R> handler) {
     return with(handlers.onCommand(type, handler));
   }
@@ -95,7 +95,7 @@ public final class MachineType<E, S> {
    * @param <R> type of the answer
    * @param <Q> type of the query
    */
-  public <R, Q extends Query<R>> MachineType<E, S> onQuery(
+  public <R, Q extends Query<? super S, R>> MachineType<E, S> onQuery(
       Class<Q> type, BiFunction<S, Q, R> handler) {
     return with(handlers.onQuery(type, handler));
   }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The entry point for replicated state machines. Thread-safe.
  *
  * <pre>{@code
- * MachineRef visits = Machines.get(system).init(COUNTER).refFor("visits");
+ * MachineRef<Long> visits = Machines.get(system).init(COUNTER).refFor("visits");
  * CompletionStage<Long> sum = visits.ask(new Add(1));
  * }</pre>
  */
@@ -45,7 +45,7 @@ public final class Machines implements Extension {
     }
   }
 
-  private record Started(MachineType<?, ?> type, MachineSet set) {}
+  private record Started(MachineType<?, ?> type, MachineSet<?> set) {}
 
   private final @Nullable Standbys standbys;
   private final Function<String, SessionClient> clients;
@@ -91,17 +91,18 @@ public final class Machines implements Extension {
    *
    * @throws IllegalArgumentException when another type with the same name was started here
    */
-  public synchronized MachineSet init(MachineType<?, ?> type) {
+  @SuppressWarnings("unchecked") // The set is that of this very type.
+  public synchronized <S> MachineSet<S> init(MachineType<?, S> type) {
     Started known = started.computeIfAbsent(type.name(), name -> new Started(type, start(type)));
     if (!known.type().equals(type)) {
       throw new IllegalArgumentException(
           "another machine type with the name '%s' was started here; keep the type in a constant"
               .formatted(type.name()));
     }
-    return known.set();
+    return (MachineSet<S>) known.set();
   }
 
-  private <S> MachineSet start(MachineType<?, S> type) {
+  private <S> MachineSet<S> start(MachineType<?, S> type) {
     TypeLogic<S> logic = type.logic(codec);
     if (standbys != null) {
       Map<String, String> configs =
@@ -117,6 +118,6 @@ public final class Machines implements Extension {
           DISPATCHER,
           host -> new MachineHost<>(logic, host, UUID.randomUUID()));
     }
-    return new MachineSet(logic, clients.apply(type.topic()), timeout);
+    return new MachineSet<>(logic, clients.apply(type.topic()), timeout);
   }
 }

@@ -44,7 +44,7 @@ record TypedLogic<E, S>(
   }
 
   private Handlers.Entry<?> entryOfCall(Object message) {
-    return message instanceof Command<?>
+    return message instanceof Command<?, ?>
         ? entryOf(handlers.commands(), "Command", message)
         : entryOf(handlers.queries(), "Query", message);
   }
@@ -76,7 +76,7 @@ record TypedLogic<E, S>(
     }
     List<Timer> timers = new ArrayList<>(effect.timers.size());
     for (Effect.Timer it : effect.timers) {
-      Command<?> later = it.command();
+      Command<?, ?> later = it.command();
       timers.add(
           new Timer(it.key(), later == null ? null : encodeCall(later), it.delayMs(), it.atMs()));
     }

@@ -35,7 +35,8 @@ final class ClaimActor {
   /**
    * @param renewal the interval between two commands
    */
-  record Setup(MachineRef machine, Acquire acquire, Duration renewal, FencedLock lock) {}
+  record Setup(
+      MachineRef<LockMachine.Queue> machine, Acquire acquire, Duration renewal, FencedLock lock) {}
 
   private final ActorContext<Message> context;
   private final TimerScheduler<Message> timers;

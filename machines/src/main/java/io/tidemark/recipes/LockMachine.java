@@ -47,11 +47,11 @@ final class LockMachine {
    *
    * @param waits whether a new claim joins the queue behind a holder
    */
-  record Acquire(String claim, long timeToLiveMs, boolean waits) implements Command<Long> {}
+  record Acquire(String claim, long timeToLiveMs, boolean waits) implements Command<Queue, Long> {}
 
-  record Release(String claim) implements Command<Boolean> {}
+  record Release(String claim) implements Command<Queue, Boolean> {}
 
-  record GetHead() implements Query<Head> {}
+  record GetHead() implements Query<Queue, Head> {}
 
   sealed interface Event {}
 

@@ -38,7 +38,7 @@ public final class Locks implements Extension {
   final ActorSystem<?> system;
   final Machines machines;
   final Spawner spawner;
-  private final MachineSet locks;
+  private final MachineSet<LockMachine.Queue> locks;
 
   private Locks(ActorSystem<?> system, Machines machines) {
     this.system = system;
@@ -106,7 +106,7 @@ public final class Locks implements Extension {
   /** Each claim has a new ID. So a restarted node never takes over the lock of its last process. */
   FencedLock claim(String name, Duration timeToLive, Duration renewal, boolean waits) {
     check(name, timeToLive);
-    MachineRef machine = locks.refFor(name);
+    MachineRef<LockMachine.Queue> machine = locks.refFor(name);
     String id = system.address() + " " + UUID.randomUUID();
     FencedLock lock = new FencedLock(name);
     var acquire = new LockMachine.Acquire(id, timeToLive.toMillis(), waits);

@@ -26,11 +26,11 @@ final class MapMachine {
   }
 
   /** Replies with the new revision. */
-  record Put(String value, long expected) implements Command<Long> {}
+  record Put(String value, long expected) implements Command<Stored, Long> {}
 
-  record Remove(long expected) implements Command<Boolean> {}
+  record Remove(long expected) implements Command<Stored, Boolean> {}
 
-  record Get() implements Query<Stored> {}
+  record Get() implements Query<Stored, Stored> {}
 
   sealed interface Event {}
 

@@ -29,13 +29,16 @@ import java.util.concurrent.CompletionStage;
 public final class ReplicatedMap<V> {
   private static final int PARTITIONS = 3;
 
-  private final MachineSet keys;
+  private final MachineSet<MapMachine.Stored> keys;
   private final String topic;
   private final Serializer<V> serializer;
   private final Deserializer<V> deserializer;
 
   private ReplicatedMap(
-      MachineSet keys, String topic, Serializer<V> serializer, Deserializer<V> deserializer) {
+      MachineSet<MapMachine.Stored> keys,
+      String topic,
+      Serializer<V> serializer,
+      Deserializer<V> deserializer) {
     this.keys = keys;
     this.topic = topic;
     this.serializer = Objects.requireNonNull(serializer, "serializer");
@@ -62,7 +65,8 @@ public final class ReplicatedMap<V> {
       int partitions,
       Serializer<V> serializer,
       Deserializer<V> deserializer) {
-    MachineType<?, ?> type = MapMachine.type(Objects.requireNonNull(name, "name"), partitions);
+    MachineType<?, MapMachine.Stored> type =
+        MapMachine.type(Objects.requireNonNull(name, "name"), partitions);
     return new ReplicatedMap<>(machines.init(type), type.topic(), serializer, deserializer);
   }
 

@@ -38,13 +38,13 @@ class MachineTypeTest {
 
   record Seat(String name, Instant since) {}
 
-  record Hold(Seat seat) implements Command<List<Seat>> {}
+  record Hold(Seat seat) implements Command<Object, List<Seat>> {}
 
-  enum Free implements Command<Optional<Seat>> {
+  enum Free implements Command<Object, Optional<Seat>> {
     ALL
   }
 
-  record Unknown() implements Command<Long> {}
+  record Unknown() implements Command<Object, Long> {}
 
   record Hall(PMap<Long, Seat> byNumber, PVector<Seat> row, PSet<Seat> set, PStack<Long> stack) {}
 
@@ -63,7 +63,7 @@ class MachineTypeTest {
     return MachineTypes.logicOf(type, new PayloadCodec(MachineTypeTest.class.getClassLoader()));
   }
 
-  private static Object replyTo(Command<?> command) {
+  private static Object replyTo(Command<Object, ?> command) {
     TypeLogic<Integer> logic = logicOf(SEATS);
     return logic.decodeReply(
         command, logic.decide(0, logic.encodeCall(command), CONTEXT).reply().apply(0));

@@ -46,7 +46,7 @@ class ManagementTest {
   private static final int HTTP = FreePorts.find(1).get(0);
   private static final Pattern NAME = Pattern.compile("\\btidemark_[a-z_]+");
 
-  record TurnOn() implements Command<Boolean> {}
+  record TurnOn() implements Command<Boolean, Boolean> {}
 
   private static final MachineType<TurnOn, Boolean> SWITCHES =
       MachineType.<TurnOn, Boolean>of("switch", false)

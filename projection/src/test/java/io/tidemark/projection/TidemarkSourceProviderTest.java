@@ -185,7 +185,7 @@ class TidemarkSourceProviderTest {
     return assertInstanceOf(type, thrown.getCause());
   }
 
-  record Deposit(long cents) implements Command<Long> {}
+  record Deposit(long cents) implements Command<Long, Long> {}
 
   @Test
   void a_projection_gets_the_events_of_a_machine() throws Exception {
@@ -194,7 +194,7 @@ class TidemarkSourceProviderTest {
             .onCommand(Deposit.class, (sum, deposit, to) -> to.persist(deposit).thenReply(it -> it))
             .onEvent(Deposit.class, (sum, deposit) -> sum + deposit.cents())
             .withPartitions(1);
-    MachineSet accounts = Machines.get(TIDEMARK.node(1)).init(type);
+    MachineSet<Long> accounts = Machines.get(TIDEMARK.node(1)).init(type);
     accounts.refFor("ada").ask(new Deposit(5));
     await(accounts.refFor("ben").ask(new Deposit(7)));
     var bytes = Deserializer.byteBuffer();

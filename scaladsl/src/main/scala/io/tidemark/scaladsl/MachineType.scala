@@ -20,10 +20,10 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
   def name: String = asJava.name
   def topic: String = asJava.topic
 
-  /** Adds the handler of a command. Its reply must fit the type in `Command[R]`. */
+  /** Adds the handler of a command. Its reply must fit the type in `Command[S, R]`. */
   def onCommand[C]: OnCommand[C] = new OnCommand[C]
 
-  /** Adds the handler of a query. Its answer must fit the type in `Query[R]`. */
+  /** Adds the handler of a query. Its answer must fit the type in `Query[S, R]`. */
   def onQuery[Q]: OnQuery[Q] = new OnQuery[Q]
 
   /** Adds the handler of an event. It must be deterministic, because it runs on each replica. */
@@ -39,23 +39,25 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
 
   /** A step of its own, so that the caller names only the command, and the compiler finds the reply. */
   final class OnCommand[C] private[MachineType] {
-    def apply[A, R](handler: (S, C, Effects[E, S]) => Effect[E, S, _ <: A])(
+    def apply[A, M, R](handler: (S, C, Effects[E, S]) => Effect[E, S, _ <: A])(
         implicit tag: ClassTag[C],
-        isCommand: C <:< Command[R],
+        isCommand: C <:< Command[M, R],
+        stateFits: S <:< M,
         replyFits: A <:< R): MachineType[E, S] = {
-      val any: machine.CommandHandler[E, S, Command[R], R] =
+      val any: machine.CommandHandler[E, S, Command[S, R], R] =
         (state, command, effect) => handler(state, command.asInstanceOf[C], effect).asInstanceOf[Effect[E, S, R]]
-      forEachCase[C, Command[R]](_.onCommand[R, Command[R]](_, any))
+      forEachCase[C, Command[S, R]](_.onCommand[R, Command[S, R]](_, any))
     }
   }
 
   final class OnQuery[Q] private[MachineType] {
-    def apply[A, R](handler: (S, Q) => A)(
+    def apply[A, M, R](handler: (S, Q) => A)(
         implicit tag: ClassTag[Q],
-        isQuery: Q <:< Query[R],
+        isQuery: Q <:< Query[M, R],
+        stateFits: S <:< M,
         answerFits: A <:< R): MachineType[E, S] =
-      forEachCase[Q, Query[R]](
-        _.onQuery[R, Query[R]](_, (state: S, query: Query[R]) => answerFits(handler(state, query.asInstanceOf[Q]))))
+      forEachCase[Q, Query[S, R]](
+        _.onQuery[R, Query[S, R]](_, (state: S, query: Query[S, R]) => answerFits(handler(state, query.asInstanceOf[Q]))))
   }
 
   private def forEachCase[T, As](add: (machine.MachineType[E, S], Class[As]) => machine.MachineType[E, S])(

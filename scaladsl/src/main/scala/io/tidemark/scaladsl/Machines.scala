@@ -13,7 +13,7 @@ import scala.jdk.CollectionConverters._
 final class Machines private (val asJava: machine.Machines) {
 
   /** Starts a type on this node. Call it on each node at each start. */
-  def init(machineType: MachineType[_, _]): MachineSet = new MachineSet(asJava.init(machineType.asJava))
+  def init[S](machineType: MachineType[_, S]): MachineSet[S] = new MachineSet(asJava.init(machineType.asJava))
 }
 
 object Machines {
@@ -27,31 +27,31 @@ object Machines {
 }
 
 /** All machines of one type. */
-final class MachineSet private[scaladsl] (val asJava: machine.MachineSet) {
-  def refFor(id: String): MachineRef = new MachineRef(asJava.refFor(id))
+final class MachineSet[S] private[scaladsl] (val asJava: machine.MachineSet[S]) {
+  def refFor(id: String): MachineRef[S] = new MachineRef(asJava.refFor(id))
 }
 
 /** One machine, wherever it runs. Its futures fail with `MachineException`. */
-final class MachineRef private[scaladsl] (val asJava: machine.MachineRef) {
+final class MachineRef[S] private[scaladsl] (val asJava: machine.MachineRef[S]) {
   def id: String = asJava.id
-  def withTimeout(limit: FiniteDuration): MachineRef = new MachineRef(asJava.withTimeout(limit))
+  def withTimeout(limit: FiniteDuration): MachineRef[S] = new MachineRef(asJava.withTimeout(limit))
 
   /** Runs a command once, through retries and fail-overs. */
-  def ask[R](command: Command[R]): Future[R] = asJava.ask(command).future
+  def ask[R](command: Command[_ >: S, R]): Future[R] = asJava.ask(command).future
 
   /** Runs a command, unless this machine has run one with the key. Then it returns that reply. */
-  def ask[R](command: Command[R], idempotencyKey: String): Future[R] = asJava.ask(command, idempotencyKey).future
+  def ask[R](command: Command[_ >: S, R], idempotencyKey: String): Future[R] = asJava.ask(command, idempotencyKey).future
 
   /** Reads linearizably. */
-  def ask[R](query: Query[R]): Future[R] = asJava.ask(query).future
+  def ask[R](query: Query[_ >: S, R]): Future[R] = asJava.ask(query).future
 
   /** Reads this node's copy, which may be old. It includes all up to another caller's `position`. */
-  def askLocal[R](query: Query[R], position: Long = 0): Future[R] = asJava.askLocal(query, position).future
+  def askLocal[R](query: Query[_ >: S, R], position: Long = 0): Future[R] = asJava.askLocal(query, position).future
   def position: Long = asJava.position
 
   /** Runs the commands of a stream in order, and emits their replies. */
-  def flow[R](inFlight: Int): Flow[Command[R], R, NotUsed] = asJava.flow[R, Command[R]](inFlight).asScala
+  def flow[R](inFlight: Int): Flow[Command[_ >: S, R], R, NotUsed] = asJava.flow[R, Command[_ >: S, R]](inFlight).asScala
 
   /** Emits the current answer, and then each different one. */
-  def watch[R](query: Query[R]): Source[R, NotUsed] = asJava.watch(query).asScala
+  def watch[R](query: Query[_ >: S, R]): Source[R, NotUsed] = asJava.watch(query).asScala
 }

@@ -20,8 +20,8 @@ package object scaladsl {
   /** Lets settings and timers take `5.seconds`. */
   implicit def tidemarkDuration(duration: FiniteDuration): java.time.Duration = duration.toJava
 
-  type Command[R] = machine.Command[R]
-  type Query[R] = machine.Query[R]
+  type Command[S, R] = machine.Command[S, R]
+  type Query[S, R] = machine.Query[S, R]
   type Effect[E, S, R] = machine.Effect[E, S, R]
   type Effects[E, S] = machine.Effects[E, S]
   type MachineException = machine.MachineException

@@ -29,7 +29,7 @@ object ScalaJsonTest {
   final case class Order(cups: Int, note: Option[String] = None, size: String = "large")
   final case class Loose(values: Map[String, Any])
   final case class Patterned(pattern: scala.util.matching.Regex)
-  case object GetSeats extends Query[Map[Int, Status]]
+  case object GetSeats extends Query[Any, Map[Int, Status]]
 }
 
 class ScalaJsonTest {
@@ -77,7 +77,7 @@ class ScalaJsonTest {
 
   @Test def the_reply_of_a_machine_keeps_its_type_arguments(): Unit = {
     val codec = new PayloadCodec(getClass.getClassLoader)
-    val declared = PayloadCodec.argumentOf(GetSeats.getClass, classOf[Query[_]])
+    val declared = PayloadCodec.argumentOf(GetSeats.getClass, classOf[Query[_, _]])
     val seats = Map(1 -> Free, 2 -> Held("ann", None))
 
     assertEquals(seats, codec.decodeValue(codec.encodeValue(seats, declared), declared))

@@ -18,7 +18,7 @@ public final class Bank extends AbstractExtensionId<Bank.Started> implements Ext
   static final int ACCOUNTS = 6;
 
   /** The number decides the accounts and the amount, so a test can work out each balance. */
-  public record Transfer(long number) implements Command<Long> {
+  public record Transfer(long number) implements Command<Accounts, Long> {
     List<Booked> bookings() {
       int from = (int) (number % ACCOUNTS);
       int to = (int) ((from + 1 + number % (ACCOUNTS - 1)) % ACCOUNTS);
@@ -27,7 +27,7 @@ public final class Bank extends AbstractExtensionId<Bank.Started> implements Ext
     }
   }
 
-  public record Get() implements Query<Accounts> {}
+  public record Get() implements Query<Accounts, Accounts> {}
 
   public record Booked(long number, int account, long amount) {}
 

@@ -17,13 +17,13 @@ final class Teller {
   static final String TOPIC = "bookings";
 
   private final String name;
-  private final MachineRef machine;
+  private final MachineRef<Bank.Accounts> machine;
   private final Producer<String, String> producer;
   private final FutureTask<Void> thread = new FutureTask<>(this::run, null);
   private volatile long done;
   private volatile boolean stopped;
 
-  Teller(String name, MachineRef machine, TidemarkClient client) {
+  Teller(String name, MachineRef<Bank.Accounts> machine, TidemarkClient client) {
     this.name = name;
     this.machine = machine;
     this.producer =

@@ -21,7 +21,7 @@ import java.util.Set;
 
 /** An application with a state machine, an entity and the dashboard. */
 public final class ShopNode {
-  record Hold(int seat) implements Command<Integer> {}
+  record Hold(int seat) implements Command<Integer, Integer> {}
 
   record Held(int seat) {}
 

@@ -46,7 +46,7 @@ public final class MachineTestKit {
    */
   public static <S> void simulate(
       MachineType<?, S> type,
-      Function<Random, ? extends Command<?>> commands,
+      Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant) {
     simulate(type, commands, invariant, SEEDS);
   }
@@ -57,7 +57,7 @@ public final class MachineTestKit {
    */
   public static <S> void simulate(
       MachineType<?, S> type,
-      Function<Random, ? extends Command<?>> commands,
+      Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant,
       int seeds) {
     run(type, new MachineRuns<>(type, commands, invariant, null), seeds);
@@ -71,7 +71,7 @@ public final class MachineTestKit {
    */
   public static <S> void simulate(
       MachineType<?, S> type,
-      Function<Random, ? extends Command<?>> commands,
+      Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant,
       int seeds,
       ActorSystem<?> system) {

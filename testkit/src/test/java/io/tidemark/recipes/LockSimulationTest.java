@@ -102,7 +102,7 @@ class LockSimulationTest {
         20);
   }
 
-  private static Command<?> anyWrite(Random random) {
+  private static Command<MapMachine.Stored, ?> anyWrite(Random random) {
     return random.nextInt(4) == 0
         ? new MapMachine.Remove(MapMachine.ANY)
         : new MapMachine.Put(
@@ -225,7 +225,7 @@ class LockSimulationTest {
         }
       }
 
-      private void call(Command<?> command, Consumer<Object> then) {
+      private void call(Command<LockMachine.Queue, ?> command, Consumer<Object> then) {
         caller.call(
             Kind.COMMANDS,
             new MachineCall("lock", "", LOGIC.encodeCall(command)),

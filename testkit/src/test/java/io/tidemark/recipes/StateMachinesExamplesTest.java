@@ -48,9 +48,9 @@ import org.pcollections.PMap;
 class StateMachinesExamplesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
-  record Add(long n) implements Command<Long> {}
+  record Add(long n) implements Command<Long, Long> {}
 
-  record Get() implements Query<Long> {}
+  record Get() implements Query<Long, Long> {}
 
   record Added(long n) {}
 
@@ -62,9 +62,9 @@ class StateMachinesExamplesTest {
           .onQuery(Get.class, (sum, get) -> sum)
           .onEvent(Added.class, (sum, added) -> sum + added.n());
 
-  record Rent(int bike, String rider) implements Command<Boolean> {}
+  record Rent(int bike, String rider) implements Command<Station, Boolean> {}
 
-  record Return(int bike) implements Command<Done> {}
+  record Return(int bike) implements Command<Station, Done> {}
 
   sealed interface Event {}
 
@@ -109,7 +109,7 @@ class StateMachinesExamplesTest {
 
   @Test
   void a_counter_counts_and_an_idempotency_key_counts_once() throws Exception {
-    MachineRef visits = Machines.get(system).init(COUNTER).refFor("visits");
+    MachineRef<Long> visits = Machines.get(system).init(COUNTER).refFor("visits");
 
     CompletionStage<Long> afterMyVisit = visits.ask(new Add(1));
     CompletionStage<Long> total = visits.ask(new Get());
@@ -143,7 +143,7 @@ class StateMachinesExamplesTest {
   @Test
   void a_consumer_reads_only_the_events() throws Exception {
     TidemarkClient tidemark = Tidemark.get(system).client();
-    MachineSet stations = Machines.get(system).init(STATION);
+    MachineSet<Station> stations = Machines.get(system).init(STATION);
 
     Source<Object, Consumer.Control> events =
         Consumer.plainSource(

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ApplicationInOneJvmTest {
   @Test
   void the_application_starts_on_each_node_and_again_after_a_restart() {
-    Map<Integer, MachineRef> counters = new ConcurrentHashMap<>();
+    Map<Integer, MachineRef<Long>> counters = new ConcurrentHashMap<>();
     TidemarkTestKit nodes =
         TidemarkTestKit.threeNodes()
             .withSettings(id -> "counter.name = counter-" + id)

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Backups and restores of single nodes, with a directory as the store. */
 class BackupTest {
 
-  record Add(long n) implements Command<Long> {}
+  record Add(long n) implements Command<Long, Long> {}
 
   record Added(long n) {}
 

@@ -18,7 +18,7 @@ import java.net.InetSocketAddress;
 
 /** An application as users write it: each HTTP request adds one to a replicated counter. */
 public final class Counter {
-  record Add() implements Command<Long> {}
+  record Add() implements Command<Long, Long> {}
 
   record Added() {}
 
@@ -31,7 +31,7 @@ public final class Counter {
 
   private Counter() {}
 
-  static MachineRef start(ActorSystem<?> system) {
+  static MachineRef<Long> start(ActorSystem<?> system) {
     return Machines.get(system).init(TYPE).refFor("visits");
   }
 
@@ -39,7 +39,7 @@ public final class Counter {
     Config config = ConfigFactory.load("counter");
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "counter", config);
     Tidemark.get(system).joinCluster(system::terminate);
-    MachineRef visits = start(system);
+    MachineRef<Long> visits = start(system);
     HttpServer http =
         HttpServer.create(new InetSocketAddress("127.0.0.1", config.getInt("counter.port")), 0);
     http.createContext("/", exchange -> answer(exchange, visits));
@@ -48,7 +48,7 @@ public final class Counter {
         "Started " + config.getString("counter.name") + " " + String.join(" ", args));
   }
 
-  private static void answer(HttpExchange exchange, MachineRef visits) throws IOException {
+  private static void answer(HttpExchange exchange, MachineRef<Long> visits) throws IOException {
     try (exchange) {
       long sum = visits.ask(new Add()).toCompletableFuture().join();
       System.out.println("Counted " + sum);

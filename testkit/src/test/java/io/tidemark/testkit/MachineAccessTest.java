@@ -32,11 +32,12 @@ class MachineAccessTest {
       TidemarkTestKit.singleNode().withSettings("tidemark.security.authorization = on");
 
   /** Stores an event, and gives a reply, of these sizes. */
-  record Write(String padding, int eventBytes, int replyBytes) implements Command<String> {}
+  record Write(String padding, int eventBytes, int replyBytes)
+      implements Command<Integer, String> {}
 
-  record Read(int bytes) implements Query<String> {}
+  record Read(int bytes) implements Query<Integer, String> {}
 
-  record Writes() implements Query<Integer> {}
+  record Writes() implements Query<Integer, Integer> {}
 
   record Written(String text) {}
 
@@ -53,7 +54,7 @@ class MachineAccessTest {
           .onQuery(Writes.class, (count, query) -> count)
           .onEvent(Written.class, (count, written) -> count + 1);
 
-  private static MachineRef inside(String id) {
+  private static MachineRef<Integer> inside(String id) {
     return Machines.get(TIDEMARK.node(1)).init(TEXTS).refFor(id);
   }
 
@@ -80,7 +81,7 @@ class MachineAccessTest {
   @Test
   void a_caller_outside_needs_read_for_queries_and_write_for_commands() {
     await(inside("guarded").ask(new Write("", 1, 1)));
-    MachineRef outside =
+    MachineRef<Integer> outside =
         Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(TEXTS).refFor("guarded");
     assertEquals(ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorOf(outside.ask(new Writes())));
 
@@ -95,7 +96,7 @@ class MachineAccessTest {
 
   @Test
   void a_command_an_event_or_an_answer_that_is_too_large_fails_only_its_call() {
-    MachineRef machine = inside("large");
+    MachineRef<Integer> machine = inside("large");
     int tooLarge = 1 << 20;
 
     for (CompletionStage<?> call :
@@ -111,7 +112,7 @@ class MachineAccessTest {
 
   @Test
   void small_calls_with_large_results_need_many_batches_and_keep_their_order() {
-    MachineRef machine = inside("many");
+    MachineRef<Integer> machine = inside("many");
     int bytes = 80_000;
 
     List<CompletionStage<String>> replies =

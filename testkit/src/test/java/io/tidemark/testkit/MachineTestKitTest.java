@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MachineTestKitTest {
-  record Add(int number) implements Command<List<Integer>> {}
+  record Add(int number) implements Command<Object, List<Integer>> {}
 
-  record Clear() implements Command<Boolean> {}
+  record Clear() implements Command<Object, Boolean> {}
 
   record Added(int number) {}
 

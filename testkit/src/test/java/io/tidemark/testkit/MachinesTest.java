@@ -46,15 +46,15 @@ import org.pcollections.PMap;
 class MachinesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
 
-  record Add(long n) implements Command<Long> {}
+  record Add(long n) implements Command<Long, Long> {}
 
-  record AddLater(long n, Duration delay) implements Command<Boolean> {}
+  record AddLater(long n, Duration delay) implements Command<Long, Boolean> {}
 
-  record Fail(boolean withError) implements Command<Long> {}
+  record Fail(boolean withError) implements Command<Long, Long> {}
 
-  record Block() implements Command<Boolean> {}
+  record Block() implements Command<Long, Boolean> {}
 
-  record Get() implements Query<Long> {}
+  record Get() implements Query<Long, Long> {}
 
   record Added(long n) {}
 
@@ -62,9 +62,9 @@ class MachinesTest {
 
   record Notes(PMap<Integer, Note> all) {}
 
-  record Put(int number, Note note) implements Command<Optional<Note>> {}
+  record Put(int number, Note note) implements Command<Notes, Optional<Note>> {}
 
-  record Count() implements Query<Integer> {}
+  record Count() implements Query<Notes, Integer> {}
 
   private static final CountDownLatch BLOCKED = new CountDownLatch(1);
   private static final CountDownLatch RELEASED = new CountDownLatch(1);
@@ -107,11 +107,11 @@ class MachinesTest {
     }
   }
 
-  private static MachineSet on(int node, MachineType<?, ?> type) {
+  private static <S> MachineSet<S> on(int node, MachineType<?, S> type) {
     return Machines.get(TIDEMARK.node(node)).init(type);
   }
 
-  private static MachineSet everywhere(MachineType<?, ?> type) {
+  private static <S> MachineSet<S> everywhere(MachineType<?, S> type) {
     on(2, type);
     on(3, type);
     return on(1, type);
@@ -129,7 +129,7 @@ class MachinesTest {
     return assertInstanceOf(MachineException.class, await(call.handle((it, e) -> e)).getCause());
   }
 
-  private static List<Long> addAll(MachineRef counter, int count) {
+  private static List<Long> addAll(MachineRef<Long> counter, int count) {
     return await(
         Source.repeat(new Add(1))
             .take(count)
@@ -140,11 +140,11 @@ class MachinesTest {
   @Test
   void each_node_and_a_caller_outside_run_commands_and_read_them() {
     everywhere(COUNTER);
-    MachineRef outside =
+    MachineRef<Long> outside =
         Machines.connect(TIDEMARK.system(), TIDEMARK.addresses()).init(COUNTER).refFor("visits");
 
     for (int node = 1; node <= 3; node++) {
-      MachineRef visits = on(node, COUNTER).refFor("visits");
+      MachineRef<Long> visits = on(node, COUNTER).refFor("visits");
       assertEquals(2L * node - 1, await(visits.ask(new Add(1))));
       assertEquals(2L * node - 1, await(visits.askLocal(new Get())));
       assertEquals(2L * node, await(outside.ask(new Add(1))));
@@ -157,7 +157,7 @@ class MachinesTest {
 
   @Test
   void a_read_follows_the_callers_earlier_commands_and_replies_reach_an_actor() {
-    MachineRef counter = everywhere(COUNTER).refFor("told");
+    MachineRef<Long> counter = everywhere(COUNTER).refFor("told");
     List<Long> replies = new CopyOnWriteArrayList<>();
     ActorRef<StatusReply<Long>> actor =
         TIDEMARK
@@ -187,7 +187,7 @@ class MachinesTest {
 
   @Test
   void a_watch_sees_the_event_of_a_timer() {
-    MachineRef counter = everywhere(COUNTER).refFor("watched");
+    MachineRef<Long> counter = everywhere(COUNTER).refFor("watched");
     List<Long> seen = new CopyOnWriteArrayList<>();
     var watch = counter.watch(new Get()).take(2).runForeach(seen::add, TIDEMARK.system());
     Awaitility.await().until(() -> !seen.isEmpty());
@@ -200,7 +200,7 @@ class MachinesTest {
 
   @Test
   void a_handler_that_throws_fails_only_its_command_and_the_error_names_it() {
-    MachineRef counter = everywhere(COUNTER).refFor("faulty");
+    MachineRef<Long> counter = everywhere(COUNTER).refFor("faulty");
 
     for (boolean withError : List.of(false, true)) {
       MachineException failure = failureOf(counter.ask(new Fail(withError)));
@@ -218,7 +218,7 @@ class MachinesTest {
 
   @Test
   void a_handler_that_blocks_disturbs_no_other_type_and_its_outcome_is_unknown() throws Exception {
-    MachineRef blocking = everywhere(counter("blocking")).refFor("a");
+    MachineRef<Long> blocking = everywhere(counter("blocking")).refFor("a");
     await(blocking.ask(new Add(1)));
 
     CompletionStage<Boolean> blocked = blocking.ask(new Block());
@@ -236,7 +236,7 @@ class MachinesTest {
   void idle_machines_leave_the_heap_and_come_back_from_the_log() {
     int count = Integer.getInteger("tidemark.machines.count", 300);
     MachineType<Added, Long> many = counter("many").withMaxInMemory(Math.max(10, count / 100));
-    MachineSet set = everywhere(many);
+    MachineSet<Long> set = everywhere(many);
 
     for (long round = 1; round <= 2; round++) {
       long expected = round;
@@ -281,7 +281,7 @@ class MachinesTest {
   @Tag("long")
   void only_the_node_that_has_started_a_type_leads_it() {
     MachineType<Added, Long> type = counter("lonely").withPartitions(3);
-    MachineSet set = on(2, type);
+    MachineSet<Long> set = on(2, type);
 
     for (int id = 0; id < 12; id++) {
       assertEquals(1, await(set.refFor("m" + id).ask(new Add(1))));
@@ -295,7 +295,7 @@ class MachinesTest {
     await(everywhere(type).refFor("a").ask(new Get()));
     TIDEMARK.awaitInSync(type.topic());
     int leader = TIDEMARK.leader(type.topic(), 0);
-    MachineRef counter = on(leader % 3 + 1, type).refFor("a");
+    MachineRef<Long> counter = on(leader % 3 + 1, type).refFor("a");
 
     var sums = CompletableFuture.supplyAsync(() -> addAll(counter, 10_000));
     await(counter.watch(new Get()).filter(it -> it > 0).runWith(Sink.head(), TIDEMARK.system()));
@@ -323,7 +323,7 @@ class MachinesTest {
             .onQuery(Count.class, (notes, count) -> notes.all().size())
             .onEvent(
                 Put.class, (notes, put) -> new Notes(notes.all().plus(put.number(), put.note())));
-    MachineRef notes = everywhere(type).refFor("a");
+    MachineRef<Notes> notes = everywhere(type).refFor("a");
     Note note = new Note("x".repeat(100_000));
     for (int i = 0; i < 100; i++) {
       assertEquals(

@@ -52,11 +52,11 @@ import org.junit.jupiter.api.io.TempDir;
 class SelfHealingTest {
   private static final String TOPIC = "orders";
 
-  record Visit() implements Command<Long> {}
+  record Visit() implements Command<Long, Long> {}
 
   record Visited() {}
 
-  record Count() implements Query<Long> {}
+  record Count() implements Query<Long, Long> {}
 
   private static final MachineType<Visited, Long> VISITS =
       MachineType.<Visited, Long>of("visits", 0L)
@@ -95,7 +95,7 @@ class SelfHealingTest {
     }
   }
 
-  private static MachineRef visitsOn(ActorSystem<?> node) {
+  private static MachineRef<Long> visitsOn(ActorSystem<?> node) {
     return Machines.get(node).init(VISITS).refFor("home");
   }
 
@@ -163,7 +163,7 @@ class SelfHealingTest {
   void each_node_is_replaced_by_an_empty_one_under_load_and_only_readiness_is_awaited()
       throws IOException {
     start(6, Map.of());
-    MachineRef visits = visitsOn(cluster.startWithoutStorage(4));
+    MachineRef<Long> visits = visitsOn(cluster.startWithoutStorage(4));
     TopicDescription machines = cluster.awaitTopic(VISITS.topic(), it -> it.topicId() != null);
     assertEquals(3, machines.partitions().get(0).replicas().size());
     IntStream.of(1, 2, 3).mapToObj(cluster::node).forEach(SelfHealingTest::visitsOn);

@@ -16,7 +16,7 @@ import io.tidemark.machine.Machines;
 public final class MachineCommands implements Work {
   private static final int COMMANDS = 400;
 
-  public record Add(long n) implements Command<Long> {}
+  public record Add(long n) implements Command<Long, Long> {}
 
   public record Added(long n) {}
 
@@ -37,7 +37,7 @@ public final class MachineCommands implements Work {
     }
   }
 
-  private MachineRef counter;
+  private MachineRef<Long> counter;
 
   @Override
   public String name() {

@@ -28,9 +28,9 @@ public final class BenchMachines extends AbstractExtensionId<BenchMachines.Start
   public static final String SETTINGS =
       "akka.extensions += \"" + BenchMachines.class.getName() + "\"";
 
-  public record Add(long n) implements Command<Long> {}
+  public record Add(long n) implements Command<Long, Long> {}
 
-  public record Get() implements Query<Long> {}
+  public record Get() implements Query<Long, Long> {}
 
   public record Added(long n) {}
 

@@ -69,9 +69,9 @@ public class PayloadCodec {
     return JSON.constructType(type);
   }
 
-  /** The type argument with which a class implements an interface. */
+  /** The type of the reply of a command or a query: its second type argument. */
   public static JavaType argumentOf(Class<?> type, Class<?> generic) {
-    JavaType erased = typeOf(type).findSuperType(generic).containedTypeOrUnknown(0);
+    JavaType erased = typeOf(type).findSuperType(generic).containedTypeOrUnknown(1);
     return ScalaSupport.FOUND
         .map(scala -> scala.argumentOf(type, generic, erased, JSON.getTypeFactory()))
         .orElse(erased);

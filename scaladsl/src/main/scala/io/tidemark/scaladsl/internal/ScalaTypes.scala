@@ -48,7 +48,7 @@ private[scaladsl] object ScalaTypes {
   /** The same for the type argument with which a class extends an interface. */
   def ofArgument(owner: Class[_], generic: Class[_], erased: JavaType, types: TypeFactory): JavaType =
     restore(owner, s"The reply of ${owner.getName}", erased, types) {
-      symbolOf(owner).toType.baseType(mirrorOf(owner).classSymbol(generic)).typeArgs.head
+      symbolOf(owner).toType.baseType(mirrorOf(owner).classSymbol(generic)).typeArgs.last
     }
 
   /** Without its type, a number could come back as another kind of number, and a key as a string. */

@@ -39,7 +39,7 @@ public final class MachineRuns<S> {
 
   private final CheckedCodec codec;
   private final TypeLogic<S> logic;
-  private final Function<Random, ? extends Command<?>> commands;
+  private final Function<Random, ? extends Command<? super S, ?>> commands;
   private final BiPredicate<S, S> invariant;
 
   /** Kept between runs, because a clock may stand still during one. */
@@ -50,7 +50,7 @@ public final class MachineRuns<S> {
    */
   public MachineRuns(
       MachineType<?, S> type,
-      Function<Random, ? extends Command<?>> commands,
+      Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant,
       ActorSystem<?> system) {
     this.codec =

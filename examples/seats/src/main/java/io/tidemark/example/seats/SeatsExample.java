@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 /** Customers compete for seats on three nodes, and the leader is killed before they pay. */
 public final class SeatsExample {
   private static final int SEATS = 10;
-  private static final MachineType<?, ?> SHOW = Show.type(Duration.ofSeconds(5));
+  private static final MachineType<?, Show.Seats> SHOW = Show.type(Duration.ofSeconds(5));
 
   /**
    * @param paid the holds whose payment was accepted
@@ -39,7 +39,7 @@ public final class SeatsExample {
 
   static Result run() throws Exception {
     try (TidemarkTestKit nodes = TidemarkTestKit.threeNodes().start()) {
-      Map<Integer, MachineRef> hamlet = new HashMap<>();
+      Map<Integer, MachineRef<Show.Seats>> hamlet = new HashMap<>();
       for (int id = 1; id <= 3; id++) {
         hamlet.put(id, Machines.get(nodes.node(id)).init(SHOW).refFor("hamlet"));
       }
@@ -75,7 +75,7 @@ public final class SeatsExample {
   }
 
   /** Asks for each seat through each node at the same time, and returns the holds that succeed. */
-  private static List<Hold> compete(Map<Integer, MachineRef> hamlet) throws Exception {
+  private static List<Hold> compete(Map<Integer, MachineRef<Show.Seats>> hamlet) throws Exception {
     Map<Hold, CompletionStage<Boolean>> replies = new LinkedHashMap<>();
     for (int seat = 1; seat <= SEATS; seat++) {
       for (int node : hamlet.keySet()) {

@@ -13,13 +13,13 @@ final class Show {
 
   record Seats(PMap<Integer, Booking> taken) {}
 
-  record Hold(int seat, String customer) implements Command<Boolean> {}
+  record Hold(int seat, String customer) implements Command<Seats, Boolean> {}
 
-  record Pay(int seat, String customer) implements Command<Boolean> {}
+  record Pay(int seat, String customer) implements Command<Seats, Boolean> {}
 
-  record Expire(int seat) implements Command<Boolean> {}
+  record Expire(int seat) implements Command<Seats, Boolean> {}
 
-  record GetSeats() implements Query<Seats> {}
+  record GetSeats() implements Query<Seats, Seats> {}
 
   sealed interface Event {}
 

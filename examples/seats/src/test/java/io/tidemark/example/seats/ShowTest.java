@@ -20,7 +20,7 @@ class ShowTest {
         Show.type(Duration.ofMinutes(10)), ShowTest::anyCommand, ShowTest::keepsSoldSeats, 100);
   }
 
-  private static Command<?> anyCommand(Random random) {
+  private static Command<Show.Seats, ?> anyCommand(Random random) {
     int seat = random.nextInt(5);
     String customer = random.nextBoolean() ? "Ada" : "Ben";
     return random.nextBoolean() ? new Hold(seat, customer) : new Pay(seat, customer);
