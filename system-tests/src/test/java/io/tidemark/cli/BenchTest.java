@@ -52,7 +52,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("weekly")
+  @Tag("share-4")
   void restarted_nodes_serve_the_whole_backlog() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
@@ -66,7 +66,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("weekly")
+  @Tag("share-4")
   void a_client_that_connects_as_a_node_reads_all_its_records() throws Exception {
     CommandLineProcess bench =
         start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
@@ -78,7 +78,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("weekly")
+  @Tag("share-4")
   void replicas_have_the_same_values_after_overwrites_and_passes() throws Exception {
     CommandLineProcess bench =
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
@@ -88,7 +88,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("weekly")
+  @Tag("share-5")
   void chaos_reports_each_planted_fault_and_leaves_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     CommandLineProcess bench =
@@ -124,7 +124,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("weekly")
+  @Tag("share-5")
   void every_partition_takes_writes_through_a_kill_and_a_restart() throws Exception {
     // A long session, because a busy machine may stop a healthy node for seconds.
     CommandLineProcess bench =

@@ -22,7 +22,7 @@ class DemoTest {
   @TempDir private Path dir;
 
   @Test
-  @Tag("weekly")
+  @Tag("share-6")
   void nasty_lines_are_replicated_as_they_are_and_a_line_that_is_too_long_is_rejected()
       throws Exception {
     Path input = Files.write(dir.resolve("input"), nastyLines());

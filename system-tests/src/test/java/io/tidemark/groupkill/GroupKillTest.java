@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
  * the end everything that the members have reported is checked.
  */
 @Tag("long")
-@Tag("weekly")
+@Tag("share-1")
 class GroupKillTest {
   static final List<String> NODE_OPTIONS =
       List.of("-Xmx256m", "-Dtidemark.replication.tail-cache=32 MiB");

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * application get SIGKILL.
  */
 @Tag("long")
-@Tag("weekly")
+@Tag("share-2")
 class TransactionKillTest {
   private static final int KILLS = Integer.getInteger("tidemark.transaction-kill.kills", 4);
   private static final long SEED =

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("long")
-@Tag("weekly")
+@Tag("share-3")
 class LeaderKillTest {
   private static final int PARTITIONS = 3;
 
