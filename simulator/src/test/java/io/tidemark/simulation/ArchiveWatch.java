@@ -37,7 +37,7 @@ import java.util.UUID;
  * The object store, and invariant 26. It notes the logs of leaders from time to time as a backup
  * does, restores them, and deletes what the oldest one does not need.
  */
-final class ArchiveWatch {
+final class ArchiveWatch implements Workload {
   static final String COVERAGE =
       "object-uploaded base-uploaded store-answer-lost upload-failed local-start-advanced"
           + " remote-part-installed remote-read remote-search log-restored base-restored"
@@ -82,9 +82,9 @@ final class ArchiveWatch {
     this.sim = sim;
   }
 
-  /** Null in a profile without a store. */
+  /** Null in a run without a store. */
   ArchiveSettings settings() {
-    if (settings == null && sim.profile.archives()) {
+    if (settings == null && sim.mix.has(Trait.ARCHIVE)) {
       settings =
           new ArchiveSettings("memory:", 50 + sim.random.below(300), 200 + sim.random.below(1_500));
     }
@@ -92,7 +92,7 @@ final class ArchiveWatch {
   }
 
   PartitionFolder folderOf(PartitionId id) {
-    UUID cluster = sim.profile == Profile.BACKUP ? sim.invariants.image().clusterId() : CLUSTER;
+    UUID cluster = sim.mix.has(Trait.BACKUP) ? sim.invariants.image().clusterId() : CLUSTER;
     return PartitionFolder.of(store, cluster, id.topicId(), id.partition());
   }
 
@@ -172,6 +172,9 @@ final class ArchiveWatch {
 
   /** No record leaves a disk, or is cleaned, before its upload. */
   void persists(ReplicaShell replica, LogEvent event) {
+    if (settings == null) {
+      return;
+    }
     Partition partition = of(replica.partition);
     if (event instanceof LogEvent.LocalStartAdvanced it) {
       sim.coverage.count("local-start-advanced");
@@ -210,8 +213,16 @@ final class ArchiveWatch {
     }
   }
 
+  /** It takes backups only where the controller takes none. */
+  @Override
+  public void start(SeededRandom random) {
+    if (!sim.mix.has(Trait.BACKUP)) {
+      backUp();
+    }
+  }
+
   /** Also reads old records, as clients do. */
-  void backUp() {
+  private void backUp() {
     for (PartitionId id : sim.invariants.partitions().keySet()) {
       ReplicaShell leader = leaderOf(id);
       if (leader != null) {
@@ -346,7 +357,8 @@ final class ArchiveWatch {
   }
 
   /** In the end, the store has all stable records of each leader. */
-  void comesToRest() {
+  @Override
+  public void atRest() {
     long end = sim.now + Simulation.TIMEOUT;
     for (PartitionId id : sim.invariants.image().partitions().keySet()) {
       while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {

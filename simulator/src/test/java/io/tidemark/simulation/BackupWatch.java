@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Invariant 25 for each cut that is written, and 26 for those that are kept. */
-final class BackupWatch {
+final class BackupWatch implements Workload {
 
   static final List<String> COVERAGE =
       List.of(
@@ -175,7 +175,8 @@ final class BackupWatch {
   }
 
   /** A healthy cluster completes a backup, and all kept ones have their objects. */
-  void atRest() {
+  @Override
+  public void atRest() {
     MetadataImage image = sim.invariants.image();
     boolean canComplete =
         image.partitions().keySet().stream()
@@ -216,7 +217,7 @@ final class BackupWatch {
         sim.clients.askController(
             new ControllerRequest.RunBackupTask(id, task, null), answer -> last[0] = answer);
       }
-      if (!sim.faults.isHealed() && sim.trace.steps() >= sim.profile.steps) {
+      if (!sim.faults.isHealed() && sim.trace.steps() >= sim.mix.steps()) {
         sim.faults.heal();
       }
       if (sim.faults.isHealed()

@@ -12,6 +12,7 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.CatchUpScheduler;
@@ -53,7 +54,6 @@ final class BrokerShell {
   /** Null where nothing needs a lease. */
   private final SessionShell sessions;
 
-  /** Null in profiles without coordinators. */
   final CoordinatorRuntimeShell coordinators;
 
   private final Map<PartitionId, StandbyShell> standbys = new LinkedHashMap<>();
@@ -70,6 +70,7 @@ final class BrokerShell {
     this.sim = node.sim;
     this.standbySet = new StandbySet(node.id);
     standbySet.host(MachineWatch.TOPIC);
+    standbySet.host(TopicName.JOURNAL);
     this.repairs = new RepairShell(this);
     long bytes = sim.shape.throttleBytes();
     this.throttle =
@@ -104,8 +105,8 @@ final class BrokerShell {
                 sim.shape.voters(),
                 sim.shape.replication().flushTimeMaxMs(),
                 sim.random::uuid));
-    this.coordinators = sim.profile.hasCoordinators() ? new CoordinatorRuntimeShell(this) : null;
-    this.sessions = sim.profile.hasLeases() ? new SessionShell(this) : null;
+    this.coordinators = new CoordinatorRuntimeShell(this);
+    this.sessions = sim.leases.sessionOf(this);
   }
 
   void start() {
@@ -173,9 +174,7 @@ final class BrokerShell {
       sessions.imageChanged(newer);
     }
     give(new BrokerInput.MetadataChanged(newer));
-    if (coordinators != null) {
-      coordinators.imageChanged(sim.rules.coordinated(newer));
-    }
+    coordinators.imageChanged(sim.rules.coordinated(newer));
     StandbySet.Changes changes = standbySet.imageChanged(newer);
     changes.stopped().forEach(it -> standbys.remove(it).runtime.stop());
     for (PartitionId id : changes.told()) {

@@ -2,7 +2,6 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest;
@@ -16,9 +15,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -29,9 +26,6 @@ final class Clients {
   private final SeededRandom random;
   private final ResponseChecker receipts;
   private final Map<String, UUID> topics = new LinkedHashMap<>();
-  private final List<ProducerClient> producers = new ArrayList<>();
-  private final List<ReaderClient> readers = new ArrayList<>();
-  private final List<LagClient> lags = new ArrayList<>();
 
   Clients(Simulation sim, SeededRandom random) {
     this.sim = sim;
@@ -39,24 +33,6 @@ final class Clients {
     this.receipts = new ResponseChecker(sim);
     for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
       topics.put(topic.name(), random.uuid());
-      if (sim.profile.hasCoordinators()
-          || sim.profile.hasMachines()
-          || sim.profile == Profile.DISKS) {
-        continue;
-      }
-      int writers = 1 + random.below(2);
-      for (int i = 0; i < writers; i++) {
-        Acks acks = random.oneOf(List.of(Acks.ALL, Acks.ALL, Acks.ALL, Acks.LEADER, Acks.NONE));
-        producers.add(
-            new ProducerClient(
-                this, producers.size() + 1, topic, producers.isEmpty() ? Acks.ALL : acks));
-      }
-      lags.add(new LagClient(this, topic.name()));
-      for (int i = 0; i < 2; i++) {
-        int partition = random.below(topic.partitions());
-        int broker = i == 0 ? -1 : 1 + random.below(sim.shape.nodes());
-        readers.add(new ReaderClient(this, topic.name(), partition, broker));
-      }
     }
   }
 
@@ -72,10 +48,6 @@ final class Clients {
     return receipts;
   }
 
-  List<ProducerClient> producers() {
-    return producers;
-  }
-
   UUID topicId(String topic) {
     return topics.get(topic);
   }
@@ -86,32 +58,12 @@ final class Clients {
 
   void start() {
     sim.shape.topics().forEach(this::create);
-    producers.forEach(ProducerClient::start);
-    readers.forEach(ReaderClient::start);
-    lags.forEach(LagClient::start);
-    if (sim.profile.hasCoordinators()) {
+    if (sim.mix.has(Trait.TRANSACTIONS)) {
       createInternal(TopicName.GROUPS);
       createInternal(TopicName.TRANSACTIONS);
     }
-    if (sim.profile.archives() && sim.profile != Profile.BACKUP) {
-      sim.archive.backUp();
-    }
-    // Requested passes do not wait long for uploads, so most runs with a store have none.
-    if (sim.profile.compacts()
-        && !sim.profile.isScripted()
-        && !(sim.profile.archives() && random.happens(0.6))) {
-      sim.compaction.requestPasses();
-    }
-    if (sim.profile.hasCopiers()) {
-      new Copier(this, "a").start();
-      new Copier(this, "b").start();
-      new CommittedReader(this).read();
-    } else if (sim.profile == Profile.MACHINES) {
-      sim.machines.start(random);
-    } else if (sim.profile == Profile.JOURNAL) {
-      sim.journal.start(random);
-    } else if (sim.profile.odd) {
-      new RogueClient(this).start();
+    if (!sim.mix.has(Trait.SCRIPTED)) {
+      sim.workloads.forEach(it -> it.start(random));
     }
   }
 
@@ -137,15 +89,6 @@ final class Clients {
           response -> {});
       after(100 * MS, "is the topic there?", () -> createInternal(name));
     }
-  }
-
-  /** After healing: everyone can write. */
-  void probe() {
-    producers.forEach(ProducerClient::probe);
-  }
-
-  void checkReceipts() {
-    producers.forEach(producer -> producer.receipts().forEach(receipts::check));
   }
 
   void after(long delay, Object what, Runnable action) {

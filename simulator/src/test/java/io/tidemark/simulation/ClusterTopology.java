@@ -37,6 +37,9 @@ record ClusterTopology(
 
   static final long RETENTION_CHECK_MS = 400;
 
+  /** The names of plain topics begin with this. */
+  static final String RECORDS = "records";
+
   private static final int HOST = "host".length();
 
   record TopicSpec(
@@ -77,35 +80,33 @@ record ClusterTopology(
     }
   }
 
-  static ClusterTopology of(Profile profile, SeededRandom random) {
-    if (profile == Profile.LINKS) {
+  static ClusterTopology of(Mix mix, SeededRandom random) {
+    if (mix.has(Trait.LINKS)) {
       return withoutTopics(random.oneOf(List.of(1, 3, 3, 3, 4, 5, 5, 5, 5)), random);
     }
 
-    if (profile == Profile.DISKS) {
+    if (mix.has(Trait.DISKS)) {
       return withDefaults(
           3 + random.below(4) / 3, random.oneOf(List.of(1, 4)), 2 + random.below(5) / 4);
     }
     int nodes = 3 + random.below(3) / 2 + random.below(4) / 3;
-    nodes = profile.isScripted() ? 3 : nodes;
+    nodes = mix.has(Trait.SCRIPTED) ? 3 : nodes;
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
-    boolean heals = profile == Profile.OPERATIONS;
-    List<TopicSpec> topics = new ArrayList<>();
-    int count = profile.hasCoordinators() || profile.hasMachines() ? 1 : 1 + random.below(2);
-    for (int i = 0; i < count; i++) {
-      topics.add(topic("topic" + i, profile, heals ? 3 : nodes, random));
-    }
+    boolean heals = mix.has(Trait.OPERATIONS);
+    List<TopicSpec> topics = topics(mix, heals ? 3 : nodes, random);
     boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
     long lagMs = 200 + random.below(400);
     int pendingBytes =
-        !profile.hasCoordinators() && !profile.hasMachines() && random.happens(0.2) ? 500 : 1 << 20;
+        topics.stream().allMatch(it -> it.name().startsWith(RECORDS)) && random.happens(0.2)
+            ? 500
+            : 1 << 20;
     return new ClusterTopology(
         heals ? OperationFaults.NODES : nodes,
         heals ? 3 : voters,
         random.happens(0.5),
         topics,
-        profile.odd && random.happens(0.2) ? 2_000 : 0,
+        mix.has(Trait.ODD) && random.happens(0.2) ? 2_000 : 0,
         random.happens(0.5) ? 1 : 8,
         new ReplicaSettings(
             fetchBytes,
@@ -137,14 +138,14 @@ record ClusterTopology(
                 Duration.ofMillis(300),
                 Duration.ofMillis(100),
                 Duration.ZERO),
-            profile == Profile.UPGRADES && random.happens(0.3)
+            mix.has(Trait.UPGRADES) && random.happens(0.3)
                 ? Duration.ofMillis(500)
                 : ControllerSettings.NEVER));
   }
 
   /** The quorum's fetches are large, so that a member can keep up with the records of leases. */
   private static ClusterTopology withoutTopics(int nodes, SeededRandom random) {
-    ClusterTopology usual = of(Profile.LEASES, random);
+    ClusterTopology usual = of(Profile.LEASES.mix(random), random);
     return new ClusterTopology(
         nodes,
         nodes == 5 && random.happens(0.2) ? 5 : Math.min(3, nodes),
@@ -173,35 +174,49 @@ record ClusterTopology(
         ControllerSettings.DEFAULT);
   }
 
-  private static TopicSpec topic(String name, Profile profile, int nodes, SeededRandom random) {
-    if (profile == Profile.SCRIPTED) {
+  private static List<TopicSpec> topics(Mix mix, int nodes, SeededRandom random) {
+    List<TopicSpec> topics = new ArrayList<>();
+    if (mix.has(Trait.TRANSACTIONS)) {
+      topics.add(topic(TransactionWatch.TOPIC, mix, nodes, random));
+    }
+    if (mix.has(Trait.MACHINES)) {
+      topics.add(withStandbys(MachineWatch.TOPIC, mix, random));
+    }
+    if (mix.has(Trait.JOURNAL)) {
+      topics.add(withStandbys(TopicName.JOURNAL, mix, random));
+    }
+    if (mix.has(Trait.RECORDS)) {
+      for (int i = topics.isEmpty() ? random.below(2) : 0; i >= 0; i--) {
+        topics.add(topic(RECORDS + i, mix, nodes, random));
+      }
+    }
+    return topics;
+  }
+
+  private static TopicSpec withStandbys(String name, Mix mix, SeededRandom random) {
+    int partitions = mix.has(Trait.SCRIPTED) || random.happens(0.7) ? 1 : 2;
+    return new TopicSpec(
+        name, partitions, 3, 2, false, "unlimited", Map.of(TopicConfig.DELETE_RETENTION, "0"));
+  }
+
+  private static TopicSpec topic(String name, Mix mix, int nodes, SeededRandom random) {
+    if (mix.has(Trait.SCRIPTED)) {
       return new TopicSpec(name, 3, 3, 2, false, "unlimited");
     }
-    if (profile.hasMachines()) {
-      int partitions = profile.isScripted() || random.happens(0.7) ? 1 : 2;
-      return new TopicSpec(
-          MachineWatch.TOPIC,
-          partitions,
-          3,
-          2,
-          false,
-          "unlimited",
-          Map.of(TopicConfig.DELETE_RETENTION, "0"));
-    }
     int replicas = random.happens(0.15) ? 2 : Math.min(nodes, 3 + random.below(5) / 4);
-    boolean unclean = profile.odd && random.happens(profile.compacts() ? 0.4 : 0.25);
+    boolean unclean = mix.has(Trait.ODD) && random.happens(mix.has(Trait.COMPACTION) ? 0.4 : 0.25);
     int minInsync = unclean && random.happens(0.7) ? 1 : 1 + random.below(Math.min(3, replicas));
-    String retention = profile.odd && random.happens(0.2) ? "700 ms" : "unlimited";
+    String retention = mix.has(Trait.ODD) && random.happens(0.2) ? "700 ms" : "unlimited";
     return new TopicSpec(
         name,
-        profile.hasCoordinators() ? 2 : 1 + random.below(2),
+        name.equals(TransactionWatch.TOPIC) ? 2 : 1 + random.below(2),
         replicas,
         minInsync,
         unclean,
         retention,
-        profile.archives() && random.happens(0.55)
+        mix.has(Trait.ARCHIVE) && random.happens(0.55)
             ? tiering(random)
-            : profile.compacts() ? compaction(random) : Map.of());
+            : mix.has(Trait.COMPACTION) ? compaction(random) : Map.of());
   }
 
   private static Map<String, String> tiering(SeededRandom random) {
@@ -233,6 +248,10 @@ record ClusterTopology(
         replication,
         quorum,
         controller);
+  }
+
+  TopicSpec topic(String name) {
+    return topics.stream().filter(it -> it.name().equals(name)).findAny().orElseThrow();
   }
 
   boolean hasRetention() {

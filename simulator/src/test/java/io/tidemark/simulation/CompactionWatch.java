@@ -26,7 +26,7 @@ import java.util.function.LongFunction;
  * Invariants 21 to 24. It compares the batches that a log serves with the written batches that they
  * stand for. All other invariants look at the written ones.
  */
-final class CompactionWatch {
+final class CompactionWatch implements Workload {
   private final Simulation sim;
   private final Map<PartitionId, WrittenBatches> written = new HashMap<>();
 
@@ -35,13 +35,13 @@ final class CompactionWatch {
   }
 
   SimulatedLog newLog(PartitionId id) {
-    return sim.profile.compacts()
+    return sim.mix.rewritesLogs()
         ? new SimulatedLog(id, written.computeIfAbsent(id, it -> new WrittenBatches()), sim.rules)
         : new SimulatedLog(id);
   }
 
   void giveKeys(SimProducer producer) {
-    if (sim.profile.compacts()) {
+    if (sim.mix.rewritesLogs()) {
       producer.keys = KeyedRecords::keyed;
     }
   }
@@ -49,7 +49,7 @@ final class CompactionWatch {
   /** So small that passes need several rounds and events, and sometimes run out of marks. */
   CleanerSizes sizes() {
     SeededRandom random = sim.random;
-    return sim.profile.compacts()
+    return sim.mix.rewritesLogs()
         ? new CleanerSizes(
             24 * (4 + random.below(16)),
             random.happens(0.2) ? 2 : 4_096,
@@ -59,8 +59,16 @@ final class CompactionWatch {
         : CleanerSizes.DEFAULT;
   }
 
+  /** Requested passes do not wait long for uploads, so most runs with a store have none. */
+  @Override
+  public void start(SeededRandom random) {
+    if (!sim.mix.has(Trait.ARCHIVE) || random.happens(0.4)) {
+      requestPasses();
+    }
+  }
+
   /** Such passes do not wait for replicas that are out of sync. */
-  void requestPasses() {
+  private void requestPasses() {
     List<PartitionId> ids = List.copyOf(sim.invariants.partitions().keySet());
     if (!ids.isEmpty()) {
       sim.askReplica(
@@ -78,7 +86,7 @@ final class CompactionWatch {
    * Checks a log when a pass, a copy or a truncation has changed it, and when it begins to lead.
    */
   void stepped(ReplicaShell replica) {
-    if (!sim.profile.compacts() || replica.core().log() == null) {
+    if (replica.core().log() == null) {
       return;
     }
     LogState before = replica.seen.cleaned;
@@ -206,10 +214,8 @@ final class CompactionWatch {
   }
 
   /** Invariant 24: every pass ends, and with a maximum lag every log loses all dead records. */
-  void comesToRest() {
-    if (!sim.profile.compacts()) {
-      return;
-    }
+  @Override
+  public void atRest() {
     long end = sim.now + Simulation.TIMEOUT;
     for (Node node : sim.nodes()) {
       for (PartitionId id : sim.invariants.image().partitionsOn(node.id)) {

@@ -68,7 +68,7 @@ final class ControllerShell {
     int mine = ++activations;
     sim.coverage.count("controller-activated");
     control(activated);
-    if (sim.profile == Profile.BACKUP) {
+    if (sim.mix.has(Trait.BACKUP)) {
       backups = new BackupShell(quorum, this);
     }
     tick(mine);
@@ -90,10 +90,10 @@ final class ControllerShell {
 
   private void heal() {
     QuorumCore member = quorum.core();
-    if (sim.profile == Profile.UPGRADES) {
+    if (sim.mix.has(Trait.UPGRADES)) {
       control(new ControllerInput.CheckLevel(member.voters()));
     }
-    if (sim.profile == Profile.OPERATIONS && member.isLeader()) {
+    if (sim.mix.has(Trait.OPERATIONS) && member.isLeader()) {
       quorum.greetAbsent();
       control(new ControllerInput.Heal(member.voters(), member.describe(node.clock()), List.of()));
     }

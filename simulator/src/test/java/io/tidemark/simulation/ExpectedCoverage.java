@@ -63,34 +63,41 @@ final class ExpectedCoverage {
           + " journal-recover journal-delete journal-save journal-load journal-drop journal-purge"
           + " journal-state-put journal-state-get journal-state-delete";
 
+  private static final List<String> MIXED =
+      List.of(
+          "lease-ended",
+          "level-raised",
+          "outputs-compared",
+          "quorum-recovered",
+          "fault-die-for-good");
+
   private ExpectedCoverage() {}
 
   static List<String> of(Profile profile) {
+    return switch (profile) {
+      case MIXED -> MIXED;
+      case HOSTILE -> hostile();
+      case JOURNAL -> List.of(JOURNAL.split(" "));
+      case MACHINES -> List.of(MACHINES.split(" "));
+      case UPGRADES -> Upgrades.COVERAGE;
+      case OPERATIONS -> OperationFaults.COVERAGE;
+      case BACKUP -> BackupWatch.COVERAGE;
+      case ARCHIVE, ARCHIVED_TRANSACTIONS -> List.of(ArchiveWatch.COVERAGE.split(" "));
+      case COMPACTION, COMPACTED_TRANSACTIONS -> List.of(COMPACTION.split(" "));
+      default -> List.of();
+    };
+  }
+
+  private static List<String> hostile() {
     List<String> names = new ArrayList<>();
-    if (profile == Profile.HOSTILE) {
-      for (Fault.Kind kind : Fault.Kind.values()) {
-        if (!kind.needsCompaction() && !kind.needsHealing()) {
-          names.add(kind.counter());
-        }
-      }
-      for (String line : BRANCHES) {
-        names.addAll(List.of(line.split(" ")));
+
+    for (Fault.Kind kind : Fault.Kind.values()) {
+      if (!kind.needsCompaction() && !kind.needsHealing()) {
+        names.add(kind.counter());
       }
     }
-    if (profile.hasJournal()) {
-      names.addAll(List.of(JOURNAL.split(" ")));
-    } else if (profile.hasMachines()) {
-      names.addAll(List.of(MACHINES.split(" ")));
-    } else if (profile == Profile.UPGRADES) {
-      names.addAll(Upgrades.COVERAGE);
-    } else if (profile == Profile.OPERATIONS) {
-      names.addAll(OperationFaults.COVERAGE);
-    } else if (profile == Profile.BACKUP) {
-      names.addAll(BackupWatch.COVERAGE);
-    } else if (profile.archives()) {
-      names.addAll(List.of(ArchiveWatch.COVERAGE.split(" ")));
-    } else if (profile.compacts()) {
-      names.addAll(List.of(COMPACTION.split(" ")));
+    for (String line : BRANCHES) {
+      names.addAll(List.of(line.split(" ")));
     }
     return names;
   }

@@ -241,7 +241,7 @@ final class FaultInjector {
   }
 
   private long duration() {
-    double brief = sim.profile == Profile.LEASES ? 0.3 : 0.7;
+    double brief = sim.mix.has(Trait.SILENCE) ? 0.3 : 0.7;
     return 20 * MS + salt.below(salt.happens(brief) ? 300 * MS : 2_000 * MS);
   }
 

@@ -94,12 +94,12 @@ final class FaultPlan {
   private FaultPlan() {}
 
   /** In the order in which they come. */
-  static List<Fault> of(Profile profile, SeededRandom random) {
+  static List<Fault> of(Mix mix, SeededRandom random) {
     List<Fault> plan = new ArrayList<>();
-    int faults = profile.faults == 0 ? 0 : 3 + random.below(profile.faults - 2);
+    int faults = mix.faults() == 0 ? 0 : 3 + random.below(mix.faults() - 2);
     for (int i = 0; i < faults; i++) {
-      long step = 250 + random.below(profile.steps - 300);
-      plan.add(new Fault(i, step, kind(profile, random), random.next()));
+      long step = 250 + random.below(mix.steps() - 300);
+      plan.add(new Fault(i, step, kind(mix, random), random.next()));
     }
     plan.sort(Comparator.comparingLong(Fault::step));
     List<Fault> numbered = new ArrayList<>();
@@ -109,11 +109,11 @@ final class FaultPlan {
     return numbered;
   }
 
-  private static Kind kind(Profile profile, SeededRandom random) {
-    if (profile == Profile.LEASES) {
+  private static Kind kind(Mix mix, SeededRandom random) {
+    if (mix.has(Trait.SILENCE)) {
       return random.oneOf(SILENCE);
     }
-    if (profile == Profile.OPERATIONS && random.happens(0.4)) {
+    if (mix.has(Trait.OPERATIONS) && random.happens(0.4)) {
       return random.oneOf(
           List.of(
               Kind.JOIN,
@@ -126,12 +126,15 @@ final class FaultPlan {
               Kind.RETURN_FROM_OLD_COPY,
               Kind.FORCED_RECOVERY));
     }
-    if (profile.compacts() && !profile.hasMachines() && random.happens(0.2)) {
+    if (mix.has(Trait.COMPACTION) && random.happens(0.2)) {
       return random.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
     }
-    if (profile.odd && random.happens(0.2)) {
-      return random.oneOf(ODD);
+    if (mix.has(Trait.ODD) && random.happens(0.2)) {
+      Kind odd = random.oneOf(ODD);
+      // A lease is only as safe as the monotonic clocks are.
+      boolean breaksClock = odd == Kind.CLOCK_JUMP || odd == Kind.CLOCK_DRIFT;
+      return breaksClock && mix.has(Trait.LEASES) ? Kind.PAUSE : odd;
     }
-    return random.oneOf(random.below(10) < profile.disks ? PROCESS : NETWORK);
+    return random.oneOf(random.below(10) < mix.rates().disks() ? PROCESS : NETWORK);
   }
 }

@@ -41,7 +41,7 @@ final class Faults {
 
   Faults(Simulation sim, SeededRandom random, Simulation.FaultFilter filter) {
     this.sim = sim;
-    this.plan = FaultPlan.of(sim.profile, new SeededRandom(random.next()));
+    this.plan = FaultPlan.of(sim.mix, new SeededRandom(random.next()));
     this.random = random;
     this.filter = filter;
     this.voters = new VoterFaultInjector(sim);

@@ -97,9 +97,7 @@ final class Invariants {
   void committed(MetadataImage newer) {
     MetadataImage older = image;
     image = newer;
-    if (sim.profile == Profile.UPGRADES) {
-      sim.upgrades.committed(older, newer);
-    }
+    sim.upgrades.committed(older, newer);
     for (Node node : sim.nodes()) {
       Broker broker = newer.brokers().get(node.id);
       Broker before = older.brokers().get(node.id);

@@ -14,6 +14,7 @@ import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.stream.Head;
 import io.tidemark.stream.StreamWalk;
 import java.nio.ByteBuffer;
@@ -46,7 +47,7 @@ final class JournalPort implements Streams, SessionCore.Port {
     this.name = name;
     this.core =
         new SessionCore(
-            new SessionCore.Setup(MachineWatch.TOPIC, localBroker, name, sim.machines.sessionNanos),
+            new SessionCore.Setup(TopicName.JOURNAL, localBroker, name, sim.machines.sessionNanos),
             this);
   }
 
@@ -166,7 +167,7 @@ final class JournalPort implements Streams, SessionCore.Port {
   @Override
   public void describe() {
     sim.clients.describe(
-        MachineWatch.TOPIC,
+        TopicName.JOURNAL,
         it ->
             core.described(
                 new SessionCore.Described(

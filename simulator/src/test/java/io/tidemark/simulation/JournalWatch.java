@@ -1,6 +1,5 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.Simulation.MS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.cluster.journal.JournalCommand;
@@ -9,6 +8,7 @@ import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.StateHost;
 import io.tidemark.stream.Head;
@@ -28,11 +28,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/**
- * The replicated journal of a simulation, and invariants 60 to 65. It runs in place of the
- * machines, in their topic.
- */
-final class JournalWatch {
+/** The replicated journal of a simulation, and invariants 60 to 65. */
+final class JournalWatch implements Workload {
   /** The last one is in another partition, if the topic has two. */
   static final List<String> ENTITIES = List.of("a", "b", "A0");
 
@@ -56,12 +53,10 @@ final class JournalWatch {
     this.sim = sim;
   }
 
-  void start(SeededRandom random) {
-    sim.machines.sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
+  @Override
+  public void start(SeededRandom random) {
     pageBytes = random.oneOf(List.of(0, 500, 1 << 20));
-    if (random.happens(0.5)) {
-      sim.machines.fetchOneBatchAtATime();
-    }
+
     for (char name = 'a'; name <= 'c'; name++) {
       newUser(name, name == 'a' ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
     }
@@ -114,7 +109,9 @@ final class JournalWatch {
 
   /** The simulated topic has fewer partitions than the journal. */
   PartitionId partition(int journalPartition) {
-    return sim.machines.partition(journalPartition % sim.shape.topics().get(0).partitions());
+    return new PartitionId(
+        sim.clients.topicId(TopicName.JOURNAL),
+        journalPartition % sim.shape.topic(TopicName.JOURNAL).partitions());
   }
 
   JournalHistory history(StreamId id) {
@@ -148,8 +145,9 @@ final class JournalWatch {
   }
 
   /** Invariant 65: after healing all calls end, and all replicas and the outbox catch up. */
-  String missing() {
-    for (int i = 0; i < sim.shape.topics().get(0).partitions(); i++) {
+  @Override
+  public String missing() {
+    for (int i = 0; i < sim.shape.topic(TopicName.JOURNAL).partitions(); i++) {
       for (int replica :
           stateOf(i) == null || stateOf(i).leader() < 0
               ? List.<Integer>of()
@@ -170,7 +168,8 @@ final class JournalWatch {
   }
 
   /** Each index equals the log (invariant 63), and each entity recovers and writes. */
-  void atRest() {
+  @Override
+  public void atRest() {
     JournalUser last = newUser('z', -1);
     for (String id : ENTITIES) {
       var state = stateOf(StreamId.Kind.EVENTS.of(id).partition());

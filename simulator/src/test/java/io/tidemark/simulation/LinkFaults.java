@@ -83,6 +83,11 @@ final class LinkFaults {
     mayEnd = 0;
   }
 
+  /** Whether its episodes are the only faults of this run. */
+  boolean isJudging() {
+    return sim.mix.has(Trait.LINKS);
+  }
+
   /** The node stays down until the episode is over. */
   void ends(Node node) {
     if (!sick.contains(node) || mayEnd-- <= 0) {

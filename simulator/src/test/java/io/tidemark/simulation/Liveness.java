@@ -7,6 +7,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Invariant 15: what has to come true when nothing fails any more. */
 final class Liveness {
@@ -54,28 +55,22 @@ final class Liveness {
         return node + " waits for the controller";
       }
     }
+    for (ClusterTopology.TopicSpec topic : sim.shape.topics()) {
+      if (!image.topicsByName().containsKey(topic.name())) {
+        return "no topic " + topic.name();
+      }
+    }
     for (Map.Entry<PartitionId, PartitionState> entry : image.partitions().entrySet()) {
       String missing = missingOf(entry.getKey(), entry.getValue(), image);
       if (missing != null) {
         return missing;
       }
     }
-    for (ProducerClient producer : sim.clients.producers()) {
-      boolean offline = sim.invariants.isAnyOffline(producer.topic());
-      if (!producer.isIdle() || (!offline && !producer.hasWrittenProbes())) {
-        return producer + " has not written all";
-      }
-    }
-    if (sim.profile == Profile.UPGRADES) {
-      return sim.upgrades.missing();
-    }
-    if (sim.profile == Profile.OPERATIONS) {
-      return sim.faults.operations.missing();
-    }
-    if (sim.profile.hasJournal()) {
-      return sim.journal.missing();
-    }
-    return sim.profile.hasMachines() ? sim.machines.missing() : sim.transactions.missing();
+    return sim.workloads.stream()
+        .map(Workload::missing)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
   }
 
   private boolean hasOldLog(int node, PartitionId id) {

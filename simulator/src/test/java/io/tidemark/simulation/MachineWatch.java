@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The machines of a simulation: their settings, their callers, and invariants 40 to 44. */
-final class MachineWatch {
+final class MachineWatch implements Workload {
   static final String TOPIC = TopicName.MACHINES + "tags";
   static final int MACHINES = 4;
 
@@ -44,13 +44,18 @@ final class MachineWatch {
     this.sim = sim;
   }
 
-  void start(SeededRandom random) {
+  /** Before the nodes start. The journal has the same sessions and fetches. */
+  void drawSettings(SeededRandom random) {
     sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
     fetchBytes = random.oneOf(List.of(1, 1 << 20));
     settings =
         settings
             .withSnapshots(150, random.oneOf(List.of(12, 12, 1_000)))
             .withMaxInMemory(random.oneOf(List.of(1, MACHINES)));
+  }
+
+  @Override
+  public void start(SeededRandom random) {
     for (char name = 'a'; name <= 'c'; name++) {
       newCaller(name, name == 'a' ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
     }
@@ -79,7 +84,7 @@ final class MachineWatch {
   }
 
   int partitionOf(String id) {
-    return MachineCall.partitionOf(id, sim.shape.topics().get(0).partitions());
+    return MachineCall.partitionOf(id, sim.shape.topic(TOPIC).partitions());
   }
 
   PartitionId partition(int number) {
@@ -120,7 +125,8 @@ final class MachineWatch {
   }
 
   /** Invariant 44: after healing all calls end, all timers fire, and all standbys are loaded. */
-  String missing() {
+  @Override
+  public String missing() {
     for (String id : ids().filter(this::hasLeader).toList()) {
       MachineHistory history = history(id);
       PartitionId partition = partition(partitionOf(id));
@@ -143,10 +149,9 @@ final class MachineWatch {
   }
 
   /** Each replica has the committed state of each machine, and each machine runs a command. */
-  void atRest() {
-    if (!sim.profile.hasMachines()) {
-      return;
-    }
+  @Override
+  public void atRest() {
+
     MachineCaller last = newCaller('z', -1);
     for (String id : ids().filter(this::hasLeader).toList()) {
       PartitionId partition = partition(partitionOf(id));
@@ -154,6 +159,7 @@ final class MachineWatch {
       until(
           () ->
               sim.nodes().stream()
+                  .filter(Node::isUp)
                   .map(it -> it.broker().standby(partition))
                   .allMatch(it -> it == null || it.host.applied() >= end));
       for (int replica : sim.invariants.image().partition(partition).replicas()) {

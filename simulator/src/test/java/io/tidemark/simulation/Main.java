@@ -24,6 +24,9 @@ public final class Main {
     }
     Options options;
     try {
+      if (!args.isEmpty() && args.get(0).equals("mutants")) {
+        return MutantSeeds.rewrite(args.subList(1, args.size()), out);
+      }
       options = Options.parse(args);
     } catch (UsageException e) {
       err.println("tidemark simulate: " + e.getMessage());

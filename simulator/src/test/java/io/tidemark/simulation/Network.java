@@ -38,9 +38,9 @@ final class Network {
     this.random = random;
     this.cutUntil = new long[ends][ends];
     this.lastArrival = new long[ends][ends];
-    this.drop = sim.profile.drop;
-    this.duplicate = sim.profile.duplicate;
-    this.late = sim.profile.late;
+    this.drop = sim.mix.rates().drop();
+    this.duplicate = sim.mix.rates().duplicate();
+    this.late = sim.mix.rates().late();
   }
 
   void cut(int from, int to, long nanos) {

@@ -78,11 +78,9 @@ final class Node {
     this.id = id;
     this.sim = sim;
     this.directory = sim.random.uuid();
-    this.hasJoined = sim.profile != Profile.OPERATIONS || id <= OperationFaults.FIRST_NODES;
+    this.hasJoined = !sim.faults.operations.joinsLater(id);
     this.clockThen = sim.random.below(1_000_000 * MS);
-    if (sim.profile.hasLeases()) {
-      this.clockRate = 0.98 + sim.random.below(40) * 0.001;
-    }
+    this.clockRate = sim.leases.clockRate();
     sim.invariants.newDisk(directory, metadata);
   }
 

@@ -22,7 +22,7 @@ import java.util.UUID;
 import java.util.function.IntPredicate;
 
 /** Nodes that join, drain, die for good or return from old copies, and the forced recovery. */
-final class OperationFaults {
+final class OperationFaults implements Workload {
   /** The last one has no storage. With one node dead and one drained, three are left. */
   static final int NODES = 6;
 
@@ -46,8 +46,12 @@ final class OperationFaults {
     this.sim = sim;
   }
 
+  boolean joinsLater(int node) {
+    return sim.mix.has(Trait.OPERATIONS) && node > FIRST_NODES;
+  }
+
   RegisterBroker withMode(RegisterBroker registration) {
-    return sim.profile == Profile.OPERATIONS && registration.brokerId() == NODES
+    return registration.brokerId() == NODES
         ? BrokerFixtures.withoutStorage(registration)
         : registration;
   }
@@ -251,7 +255,8 @@ final class OperationFaults {
   }
 
   /** What the controller has not healed yet; null for nothing. */
-  String missing() {
+  @Override
+  public String missing() {
     MetadataImage image = sim.invariants.image();
     IntPredicate stays =
         id -> !sim.node(id).isDead && image.nodes().of(id).mode() == NodeState.Mode.ACTIVE;

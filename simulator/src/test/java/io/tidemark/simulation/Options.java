@@ -44,7 +44,7 @@ record Options(
   }
 
   static Options parse(List<String> args) throws UsageException {
-    Options options = new Options(Task.RUN, 1, 100, Profile.HOSTILE, Mutant.NONE, null, false);
+    Options options = new Options(Task.RUN, 1, 100, null, Mutant.NONE, null, false);
     boolean tasked = false;
     for (int i = 0; i < args.size(); i++) {
       String name = args.get(i);
@@ -72,7 +72,9 @@ record Options(
     if (options.json && options.task != Task.RUN) {
       throw new UsageException("--json goes with --seeds only");
     }
-    return options;
+    return options.profile == null
+        ? options.with("--profile", title(options.mutant.profile))
+        : options;
   }
 
   static String help() {
@@ -83,10 +85,11 @@ record Options(
         "  --seeds A-B     each of these, up to the first violation (default: 1-100)",
         "  --replay SEED   every step of one seed; --faults 0,3 with some of its faults only",
         "  --shrink SEED   which of its faults a violation needs",
-        "  --profile NAME  " + titles(Profile.values()) + " (default: hostile)",
+        "  --profile NAME  " + titles(Profile.values()) + " (default: mixed, or the mutant's)",
         "  --mutant NAME   a mistake that is built in: " + titles(Mutant.values()),
         "  --json          ends with one line of JSON",
         GroupRuns.USAGE,
+        MutantSeeds.USAGE,
         "Ends with 0, with 1 on a violation, with 2 on wrong arguments.");
   }
 
@@ -134,8 +137,7 @@ record Options(
         "%s %s: a seed is a whole number from 0 to 2^63".formatted(name, value));
   }
 
-  private static <E extends Enum<E>> E named(String name, String value, E[] all)
-      throws UsageException {
+  static <E extends Enum<E>> E named(String name, String value, E[] all) throws UsageException {
     for (E one : all) {
       if (title(one).equals(value)) {
         return one;

@@ -14,6 +14,7 @@ import java.util.function.Consumer;
  */
 record Outcome(
     long seed,
+    Mix mix,
     long steps,
     long hash,
     long virtualNanos,
@@ -38,6 +39,7 @@ record Outcome(
     Trace trace = simulation.trace;
     return new Outcome(
         seed,
+        simulation.mix,
         trace.steps(),
         trace.hash(),
         simulation.now,

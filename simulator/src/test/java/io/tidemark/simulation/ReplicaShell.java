@@ -68,7 +68,7 @@ final class ReplicaShell {
     this.log = node.logOrNew(partition);
     this.archive = new ArchiveShell(this);
     this.core =
-        sim.profile.archives()
+        sim.archive.settings() != null
             ? new ReplicaCore(
                 node.id,
                 partition,
@@ -139,9 +139,7 @@ final class ReplicaShell {
 
   void stop() {
     stopped = true;
-    if (sim.profile.compacts()) {
-      core.close();
-    }
+    core.close();
     refusals.values().forEach(Runnable::run);
     refusals.clear();
   }
@@ -155,9 +153,7 @@ final class ReplicaShell {
   /** The core takes the input, and what it wants is done. */
   void step(ReplicaInput input) {
     long now = node.clock();
-    if (sim.profile.archives()) {
-      sim.archive.receives(this, input);
-    }
+    sim.archive.receives(this, input);
     List<ReplicaEffect> effects = core.on(input, now);
     sim.compaction.stepped(this);
     sim.invariants.replicaStepped(this);
@@ -296,9 +292,7 @@ final class ReplicaShell {
   }
 
   private void persist(LogEvent event) {
-    if (sim.profile.archives()) {
-      sim.archive.persists(this, event);
-    }
+    sim.archive.persists(this, event);
     if (event instanceof LogEvent.LogStartAdvanced deletion && core.isLeader()) {
       sim.invariants.partition(partition).deletes(this, deletion.startOffset());
     }

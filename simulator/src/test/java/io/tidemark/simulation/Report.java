@@ -34,6 +34,7 @@ final class Report {
     if (violation.getCause() != null) {
       violation.getCause().printStackTrace(out);
     }
+    out.println(outcome.mix());
     out.println("faults until then:");
     for (Fault fault : outcome.plan()) {
       if (fault.step() <= outcome.steps() && (faults == null || faults.contains(fault.index()))) {

@@ -122,7 +122,7 @@ final class ResponseChecker {
     SimulatedBatch known = watch.oracle().at(batch.baseOffset());
     boolean same =
         known != null && known.crc() == batch.crc() && known.epoch() == batch.leaderEpoch();
-    if (!same && sim.profile.compacts()) {
+    if (!same && sim.mix.rewritesLogs()) {
       CompactionWatch.hasWrittenRecords(batch, expected, watch.oracle()::at, "a reader");
       same = true;
     }

@@ -141,6 +141,10 @@ final class RogueClient {
       return;
     }
     PartitionId id = random.oneOf(ids);
+    if (id.topicId().equals(clients.topicId(TransactionWatch.TOPIC))) {
+      // Some of its writes are valid, and the copiers' output must have only their records.
+      return;
+    }
     int epoch = random.below(8) - 1;
     PartitionId unknown = new PartitionId(random.uuid(), id.partition());
     switch (random.below(11)) {

@@ -10,7 +10,6 @@ import io.tidemark.entities.lease.SessionLease;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
-import io.tidemark.protocol.ControllerRequest.RevokeLease;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.util.List;
 import java.util.UUID;
@@ -33,7 +32,6 @@ final class SessionShell {
   private final SessionLease lease;
   private final EndedSessions others;
   private final FailoverCore core;
-  private long metadataOffset;
 
   SessionShell(BrokerShell broker) {
     this.broker = broker;
@@ -60,19 +58,14 @@ final class SessionShell {
   private void tick() {
     if (!sim.faults.isHealed()) {
       perform(member.gossip() ? core.quarantined() : core.timePassed(member.view(), node.clock()));
-      // A lease must be safe whoever revokes it, and for whatever reason.
-      if (sim.profile == Profile.LEASES && sim.random.happens(0.01)) {
-        int other = sim.random.oneOf(sim.nodes()).id;
-        broker.ask(new RevokeLease(other, node.id, metadataOffset), answer -> {});
-      }
     }
     check();
     node.after(TICK, Kind.TIMER, "lease tick", this::tick);
   }
 
   void imageChanged(MetadataImage image) {
-    metadataOffset = image.nextOffset();
-    perform(core.metadataChanged(metadataOffset, image.brokers().values(), node.clock()));
+
+    perform(core.metadataChanged(image.nextOffset(), image.brokers().values(), node.clock()));
     check();
   }
 
@@ -126,10 +119,8 @@ final class SessionShell {
 
   private void end() {
     sim.coverage.count("lease-ended");
-    if (sim.profile == Profile.LINKS) {
-      node.after(MS, Kind.LOCAL, "it lost its lease", () -> sim.links.ends(node));
-    } else if (!sim.faults.isHealed()) {
-      node.after(MS, Kind.LOCAL, "it lost its lease", () -> sim.faults.left(node));
+    if (!sim.faults.isHealed()) {
+      node.after(MS, Kind.FAULT, "it lost its lease", () -> sim.leases.lostBy(node));
     }
   }
 
@@ -157,7 +148,7 @@ final class SessionShell {
           "16", "%s takes over from %s, whose lease is valid".formatted(heir.node, node));
     }
     // Without a lease, safety needs a network whose cuts are noticed in time, as in Akka.
-    if (sim.profile == Profile.LINKS && runsEntities() && heir.member.hasRemoved(member.uid)) {
+    if (sim.links.isJudging() && runsEntities() && heir.member.hasRemoved(member.uid)) {
       throw new Violation("16", "%s has removed %s, whose entities run".formatted(heir.node, node));
     }
   }

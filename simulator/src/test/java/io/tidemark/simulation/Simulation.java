@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * A whole cluster and its clients in virtual time. The seed decides everything: trouble for so many
- * steps as the profile says, then a healed world in which all has to come to rest.
+ * steps as its {@link Mix} says, then a healed world in which all has to come to rest.
  *
  * <p>After every step the {@link Invariants} look at what it changed.
  */
@@ -25,7 +25,7 @@ final class Simulation {
   /** Healing takes this much virtual time at most. */
   static final long TIMEOUT = 60_000 * MS;
 
-  final Profile profile;
+  final Mix mix;
   final Rules rules;
   final ClusterTopology shape;
   final SeededRandom random;
@@ -39,6 +39,7 @@ final class Simulation {
   final Faults faults;
   final Clients clients;
   final Upgrades upgrades;
+  final List<Workload> workloads = new ArrayList<>();
   private final List<Node> nodes = new ArrayList<>();
   private final long seed;
   long now;
@@ -47,6 +48,7 @@ final class Simulation {
   long wallClockJumpMs;
 
   final TransactionWatch transactions = new TransactionWatch(this);
+  final Leases leases = new Leases(this);
   final LinkFaults links = new LinkFaults(this);
   final CompactionWatch compaction = new CompactionWatch(this);
   final ArchiveWatch archive = new ArchiveWatch(this);
@@ -66,7 +68,11 @@ final class Simulation {
    * @param live sees each step as it is made; null for nobody
    */
   record Setup(
-      long seed, Profile profile, Mutant mutant, FaultFilter faults, Consumer<String> live) {}
+      long seed, Profile profile, Mutant mutant, FaultFilter faults, Consumer<String> live) {
+    Mix mix() {
+      return profile.mix(new SeededRandom(SeededRandom.mix(seed ^ Long.MIN_VALUE)));
+    }
+  }
 
   /** Which of the planned faults happen. */
   @FunctionalInterface
@@ -88,10 +94,10 @@ final class Simulation {
     this.restored = restored;
     this.now = restored == null ? 0 : restored.source().now;
     this.seed = setup.seed();
-    this.profile = setup.profile();
+    this.mix = setup.mix();
     this.coverage = coverage;
     this.rules = setup.mutant().rules();
-    ClusterTopology drawn = ClusterTopology.of(profile, new SeededRandom(seeds.next()));
+    ClusterTopology drawn = ClusterTopology.of(mix, new SeededRandom(seeds.next()));
     this.shape = restored == null ? drawn : drawn.with(restored.source().shape.topics());
     this.random = new SeededRandom(seeds.next());
     this.trace = new Trace(setup.live());
@@ -104,6 +110,24 @@ final class Simulation {
     }
     this.clients = new Clients(this, new SeededRandom(seeds.next()));
     this.upgrades = new Upgrades(this, new SeededRandom(SeededRandom.mix(~seed)));
+    add(Trait.UPGRADES, upgrades);
+    add(Trait.OPERATIONS, faults.operations);
+    add(Trait.LEASES, leases);
+    add(Trait.RECORDS, new RecordClients(this));
+    add(Trait.TRANSACTIONS, transactions);
+    add(Trait.MACHINES, machines);
+    add(Trait.JOURNAL, journal);
+    if (mix.rewritesLogs()) {
+      workloads.add(compaction);
+    }
+    add(Trait.ARCHIVE, archive);
+    add(Trait.BACKUP, backups);
+  }
+
+  private void add(Trait trait, Workload workload) {
+    if (mix.has(trait)) {
+      workloads.add(workload);
+    }
   }
 
   List<Node> nodes() {
@@ -139,8 +163,8 @@ final class Simulation {
                   transactions.answered(replica, request, response);
                   network.send(to, from, response, () -> answer.accept(response));
                 });
-          } else if (profile == Profile.DISKS && node(to).isUp()) {
-            // As a real node does. Silence is a further fault, and this profile times a single one.
+          } else if (node(to).isUp()) {
+
             ReplicaResponse refusal = ReplicaCore.refusedWithoutReplica(request);
             network.send(to, from, refusal, () -> answer.accept(refusal));
           }
@@ -180,43 +204,33 @@ final class Simulation {
    * @throws Violation when an invariant does not hold
    */
   void run() {
+    machines.drawSettings(random);
+    trace.note(mix.toString());
+    mix.traits().forEach(it -> coverage.count("with-" + Options.title(it)));
     nodes.forEach(Node::start);
     if (restored != null) {
       restored.restoreInto(this);
     }
     clients.start();
-    if (profile == Profile.UPGRADES) {
-      upgrades.operate();
-    }
-    if (profile == Profile.LINKS) {
+
+    if (mix.has(Trait.LINKS)) {
       links.strikeAny(new SeededRandom(seed));
     }
-    if (profile == Profile.DISKS) {
+    if (mix.has(Trait.DISKS)) {
       SickDisk.strikeAny(this, new SeededRandom(SeededRandom.mix(seed)));
     }
-    while (trace.steps() < profile.steps || now < faults.partitions().cleaning.busyUntil) {
+    while (trace.steps() < mix.steps() || now < faults.partitions().cleaning.busyUntil) {
       faults.due(trace.steps());
       step();
     }
     faults.heal();
-    comesToRest();
-    clients.probe();
-    comesToRest();
-
+    for (Workload workload : workloads) {
+      comeToRest();
+      workload.atRest();
+    }
+    comeToRest();
     invariants.atRest();
-    clients.checkReceipts();
-    transactions.atRest();
-    if (profile.hasJournal()) {
-      journal.atRest();
-    } else {
-      machines.atRest();
-    }
-    compaction.comesToRest();
-    if (profile.archives()) {
-      archive.comesToRest();
-    }
-    if (profile == Profile.BACKUP) {
-      backups.atRest();
+    if (mix.has(Trait.BACKUP)) {
       restoreElsewhere();
     }
   }
@@ -241,7 +255,7 @@ final class Simulation {
   /** When the throttles have made up for the records that were sent through them, at the latest. */
   long throttledUntil;
 
-  private void comesToRest() {
+  void comeToRest() {
     Liveness liveness = new Liveness(this);
     long end = now + TIMEOUT;
     while (!liveness.isReached()) {

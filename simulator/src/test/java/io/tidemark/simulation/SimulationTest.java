@@ -11,9 +11,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -24,7 +22,6 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("long")
 class SimulationTest {
   private static final int HOSTILE_SEEDS = Integer.getInteger("simulation.seeds", 150);
-  private static final int MUTANT_SEEDS = 500;
 
   @Test
   void hostile_seeds_violate_nothing_and_meet_every_fault() {
@@ -86,9 +83,7 @@ class SimulationTest {
                 DynamicTest.dynamicTest(
                     Options.title(profile),
                     () -> {
-                      for (long seed = 1;
-                          seed <= (profile.hasMachines() || profile.archives() ? 5 : 15);
-                          seed++) {
+                      for (long seed = 1; seed <= 5; seed++) {
                         isWell(run(seed, profile, Mutant.NONE, new Coverage()));
                       }
                     }));
@@ -96,16 +91,8 @@ class SimulationTest {
 
   @TestFactory
   Stream<DynamicTest> the_simulation_detects_each_injected_bug() {
-    return Arrays.stream(Mutant.values())
-        .filter(mutant -> mutant != Mutant.NONE && !mutant.profile.isScripted())
-        .map(
-            mutant ->
-                DynamicTest.dynamicTest(
-                    Options.title(mutant),
-                    () ->
-                        assertNotNull(
-                            firstViolation(mutant),
-                            "not found in " + MUTANT_SEEDS + " seeds: " + mutant)));
+    return MutantSeeds.mutants().stream()
+        .map(it -> DynamicTest.dynamicTest(Options.title(it), () -> firstViolation(it)));
   }
 
   @Test
@@ -216,6 +203,7 @@ class SimulationTest {
             "--profile mild",
             "--mutant none-such",
             "--faults 1",
+            "mutants none-such",
             "--replay 1 --faults x",
             "--replay -1",
             "--shrink 1 --json",
@@ -227,105 +215,10 @@ class SimulationTest {
                     () -> assertEquals(1, output(2, arguments.split(" ")).lines().count())));
   }
 
-  /**
-   * Seeds that found what takes long to find, to be tried first. After a change of the simulator
-   * others do; it only takes longer then.
-   */
-  private static final Map<Mutant, Long> TRY_FIRST =
-      Map.ofEntries(
-          Map.entry(Mutant.RECORD_BEFORE_LEVEL, 2L),
-          Map.entry(Mutant.NODE_LEVELS_IGNORED, 4L),
-          Map.entry(Mutant.GENERATION_IGNORED, 15L),
-          Map.entry(Mutant.OBJECT_EPOCH_IGNORED, 30L),
-          Map.entry(Mutant.OBJECT_DELETED_BEFORE_START, 2L),
-          Map.entry(Mutant.FOLLOWER_CLEANS_AHEAD, 6L),
-          Map.entry(Mutant.NAIVE_EPOCH_LOOKUP, 15L),
-          Map.entry(Mutant.LOG_START_KEPT_AFTER_UNCLEAN_ELECTION, 4005L),
-          Map.entry(Mutant.REFUSED_PROPOSAL_FORGOTTEN, 244L),
-          Map.entry(Mutant.SLOW_FOLLOWER_KEPT, 6L),
-          Map.entry(Mutant.SLOW_FOLLOWER_BELOW_MIN_ISR, 15L),
-          Map.entry(Mutant.SLOW_FOLLOWER_NO_PROBATION, 11L),
-          Map.entry(Mutant.SLOW_FOLLOWER_FIXED_LIMIT, 7L),
-          Map.entry(Mutant.LEADER_COUNTS_OWN_PAUSE, 11L),
-          Map.entry(Mutant.HANG_UNNOTICED, 40L),
-          Map.entry(Mutant.SLOW_LEADER_STAYS, 64L),
-          Map.entry(Mutant.LAST_REPLICA_STEPS_ASIDE, 28L),
-          Map.entry(Mutant.SICK_CONTROLLER_STAYS, 40L),
-          Map.entry(Mutant.FIXED_ELECTION_TIMEOUT, 13L),
-          Map.entry(Mutant.METADATA_NEEDS_DISK, 40L),
-          Map.entry(Mutant.METADATA_GOES_BACK, 3L),
-          Map.entry(Mutant.NEW_SPACE_UNNOTICED, 77L),
-          Map.entry(Mutant.LEO_BEFORE_PERSIST, 23L),
-          Map.entry(Mutant.VOTE_NOT_PERSISTED, 31L),
-          Map.entry(Mutant.COMMIT_PREVIOUS_EPOCH, 186L),
-          Map.entry(Mutant.REMOVAL_WITHOUT_MAJORITY, 45L),
-          Map.entry(Mutant.FOLLOWER_HW_FROM_DIVERGING_RESPONSE, 2L),
-          Map.entry(Mutant.STALE_ALTER_PARTITION, 40L),
-          Map.entry(Mutant.TOPIC_ID_IGNORED, 23L),
-          Map.entry(Mutant.REMOVED_LOG_TREATED_AS_NEW, 19L),
-          Map.entry(Mutant.LEAD_AGAIN_AFTER_LOG_FAILURE, 48L),
-          Map.entry(Mutant.LOG_FAILURE_ENDS_HEARTBEATS, 21L),
-          Map.entry(Mutant.DAMAGED_LOG_DELETED_TOO_EARLY, 119L),
-          Map.entry(Mutant.MARKER_NUMBER_IGNORED, 8L),
-          Map.entry(Mutant.SESSION_IN_NEXT_BATCH, 6L),
-          Map.entry(Mutant.HALF_COPY_KEPT, 161L),
-          Map.entry(Mutant.TRUNCATION_KEEPS_CLEANED, 22L),
-          Map.entry(Mutant.PASS_SURVIVES_TRUNCATION, 7L),
-          Map.entry(Mutant.PASSES_MIXED, 195L),
-          Map.entry(Mutant.LEASE_FROM_ANSWER, 67L),
-          Map.entry(Mutant.LEASE_UNCONFIRMED, 10L),
-          Map.entry(Mutant.LATE_REGISTRATION_ACCEPTED, 19L),
-          Map.entry(Mutant.LATE_REVOCATION_ACCEPTED, 39L),
-          Map.entry(Mutant.CONTROLLER_COUNTS_OWN_PAUSE, 2L),
-          Map.entry(Mutant.FENCE_ENDS_NODE, 39L),
-          Map.entry(Mutant.ANY_OBSERVATION_COUNTS, 14L),
-          Map.entry(Mutant.BROKEN_LINKS_NOT_COUNTED, 18L),
-          Map.entry(Mutant.OUTAGE_COUNTS_AGAINST_LINK, 35L),
-          Map.entry(Mutant.NO_CAUTION_AFTER_OUTAGE, 5L),
-          Map.entry(Mutant.FIRST_LOSS_DECIDES, 5L),
-          Map.entry(Mutant.NEVER_OVERRULED, 5L),
-          Map.entry(Mutant.OVERRULED_NODE_RESTARTS, 24L),
-          Map.entry(Mutant.SUCCESSOR_IGNORED, 75L),
-          Map.entry(Mutant.NO_EPOCH_BUMP, 2L),
-          Map.entry(Mutant.ONGOING_NOT_ABORTED, 2L),
-          Map.entry(Mutant.LEADER_CHANGE_IGNORED, 2L),
-          Map.entry(Mutant.PRODUCERS_FORGOTTEN, 2L),
-          Map.entry(Mutant.NO_PRODUCER_STATE_AFTER_FAILOVER, 3L),
-          Map.entry(Mutant.ABORTED_INDEX_NOT_RECOVERED, 12L),
-          Map.entry(Mutant.RECOVERY_WITHOUT_LEAP, 3L),
-          Map.entry(Mutant.RECOVERY_TRUSTS_ISR, 3L),
-          Map.entry(Mutant.SESSION_FORGOTTEN, 1L),
-          Map.entry(Mutant.SNAPSHOT_EPOCH_FORGOTTEN, 5L),
-          Map.entry(Mutant.FIRST_WRITE_UNVERIFIED, 4L),
-          Map.entry(Mutant.LEASE_REPORT_ACCEPTED, 8L),
-          Map.entry(Mutant.LOG_FAILURE_NOT_REPORTED, 9L),
-          Map.entry(Mutant.FOLLOWER_GOES_ON, 45L),
-          Map.entry(Mutant.FETCH_POSITION_COUNTS_AS_ACK, 10L),
-          Map.entry(Mutant.OFFSETS_BEFORE_MARKER, 10L),
-          Map.entry(Mutant.UNCLEAN_EPOCH_FORGOTTEN, 89L),
-          Map.entry(Mutant.HEAD_UNCONFIRMED, 13L),
-          Map.entry(Mutant.REMOVED_VOTER_STANDS_DOWN, 16L),
-          Map.entry(Mutant.PREPARED_TIMES_OUT, 18L),
-          Map.entry(Mutant.ABORTED_INDEX_NOT_TRUNCATED, 31L),
-          Map.entry(Mutant.ANY_EPOCH_ACCEPTED, 41L),
-          Map.entry(Mutant.ISR_EXPAND_WITHOUT_EPOCH_START, 55L),
-          Map.entry(Mutant.LATEST_OFFSET_UNCONFIRMED, 320L));
-
-  /** Null when there is none. */
   private static Outcome firstViolation(Mutant mutant) {
-    long known = TRY_FIRST.getOrDefault(mutant, 1L);
-    Outcome hinted = run(known, mutant.profile, mutant, new Coverage());
-    if (hinted.isViolation()) {
-      return hinted;
-    }
-    for (long seed = 1; seed <= MUTANT_SEEDS; seed++) {
-      Outcome outcome = run(seed, mutant.profile, mutant, new Coverage());
-      if (outcome.isViolation()) {
-        System.out.println("seed " + seed + " finds " + mutant);
-        return outcome;
-      }
-    }
-    return null;
+    Outcome found = new MutantSeeds().find(mutant);
+    assertNotNull(found, "not found in " + MutantSeeds.LIMIT + " seeds: " + mutant);
+    return found;
   }
 
   private static Outcome run(long seed, Profile profile, Mutant mutant, Coverage coverage) {

@@ -3,6 +3,7 @@ package io.tidemark.simulation;
 import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.core.MachinesStatus;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.Standby;
 import io.tidemark.standby.StandbyStatus;
@@ -52,7 +53,7 @@ final class StandbyShell {
     host = newer;
     state =
         sim.rules.state(
-            sim.profile.hasJournal()
+            partition.topicId().equals(sim.clients.topicId(TopicName.JOURNAL))
                 ? sim.journal.stateOn(broker.node(), host)
                 : new MachineHost<>(sim.machines.logicOn(broker.node()), host, sim.random.uuid()));
     return state;

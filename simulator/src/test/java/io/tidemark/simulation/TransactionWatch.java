@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  * Invariants 17 to 20. It takes the truth from the markers in the committed logs. An unclean
  * election ends the checks of its partition.
  */
-final class TransactionWatch {
+final class TransactionWatch implements Workload {
   static final String TOPIC = "topic0";
 
   /** A transaction, and what its producer knows of it. */
@@ -74,6 +74,13 @@ final class TransactionWatch {
     this.sim = sim;
   }
 
+  @Override
+  public void start(SeededRandom random) {
+    new Copier(sim.clients, "a").start();
+    new Copier(sim.clients, "b").start();
+    new CommittedReader(sim.clients).read();
+  }
+
   /** The numbers of the transactions whose producers know of their commit. */
   Set<Integer> committed() {
     return attempts.stream()
@@ -98,7 +105,7 @@ final class TransactionWatch {
 
   void stepped(ReplicaShell replica) {
     LogState log = replica.core().log();
-    if (!sim.profile.hasCoordinators() || log == null) {
+    if (log == null) {
       return;
     }
     long highWatermark = replica.core().highWatermark();
@@ -148,7 +155,7 @@ final class TransactionWatch {
       List<RecordBatch> batches = RecordBatches.list(fetched.records());
       List<RecordBatch> shown = AbortedRecords.drop(batches, fetched.abortedTransactions());
       for (RecordBatch batch : batches) {
-        if (sim.profile.compacts() && !batch.isTransactional()) {
+        if (sim.mix.has(Trait.COMPACTION) && !batch.isTransactional()) {
           showsOnlyCommitted(by, batch, shown.contains(batch));
           continue;
         }
@@ -193,10 +200,9 @@ final class TransactionWatch {
   }
 
   /** Invariant 19: what has yet to end; null for nothing. */
-  String missing() {
-    if (!sim.profile.hasCopiers()) {
-      return null;
-    }
+  @Override
+  public String missing() {
+
     if (!running.isEmpty()) {
       return "a copier waits for its transaction";
     }
@@ -222,10 +228,9 @@ final class TransactionWatch {
     return offsets() == null ? "the group's coordinator does not answer" : null;
   }
 
-  void atRest() {
-    if (!sim.profile.hasCopiers()) {
-      return;
-    }
+  @Override
+  public void atRest() {
+
     List<PartitionId> outputs = List.of(first(TOPIC), new PartitionId(first(TOPIC).topicId(), 1));
     if (isAnyOffline() || outputs.stream().anyMatch(this::wasUnclean)) {
       return;

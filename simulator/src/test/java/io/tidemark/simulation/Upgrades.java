@@ -15,7 +15,7 @@ import java.util.Map;
  * An operator who upgrades nodes, rolls them back, raises the level and uses a new feature, all in
  * any order. Also invariants 60 to 62.
  */
-final class Upgrades {
+final class Upgrades implements Workload {
   static final Build OLD = new Build("old", 1, 1);
   static final Build NEW = new Build("new", 1, 2);
   static final List<String> COVERAGE =
@@ -44,10 +44,9 @@ final class Upgrades {
     this.random = random;
   }
 
-  /** The nodes of other profiles name no build, so their metadata has no level. */
   Build installedOn(Node node) {
-    return sim.profile != Profile.UPGRADES
-        ? Build.UNKNOWN
+    return !sim.mix.has(Trait.UPGRADES)
+        ? NEW
         : installed.computeIfAbsent(node.id, id -> random.happens(0.4) ? NEW : OLD);
   }
 
@@ -55,7 +54,8 @@ final class Upgrades {
     processes.put(node.broker().core().incarnation().getLeastSignificantBits(), node.build);
   }
 
-  void operate() {
+  @Override
+  public void start(SeededRandom ofClients) {
     sim.scheduler.add(
         sim.now + random.below(200 * MS),
         Scheduler.Kind.FAULT,
@@ -64,7 +64,7 @@ final class Upgrades {
         () -> {
           if (!sim.faults.isHealed()) {
             act();
-            operate();
+            start(ofClients);
           }
         });
   }
@@ -162,7 +162,8 @@ final class Upgrades {
   }
 
   /** Null when the cluster has a level. */
-  String missing() {
+  @Override
+  public String missing() {
     return sim.invariants.image().versions().level().number() == 0 ? "no feature level" : null;
   }
 }

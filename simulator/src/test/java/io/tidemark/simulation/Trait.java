@@ -1,0 +1,37 @@
+package io.tidemark.simulation;
+
+/** One thing that a run has or lacks: a workload, a setting, or a family of faults. */
+enum Trait {
+  /** Producers and readers of plain topics. */
+  RECORDS,
+  /** Members of a group that copy records in transactions. */
+  TRANSACTIONS,
+  /** Callers of replicated state machines. */
+  MACHINES,
+  /** Entities on the replicated journal. */
+  JOURNAL,
+  /** Each process runs entities, and holds a lease. Clocks differ by as much as they may. */
+  LEASES,
+  /** An operator deploys two builds and raises the feature level. */
+  UPGRADES,
+
+  /** The clients' topics are compacted, unless they are tiered. */
+  COMPACTION,
+  /** The nodes have a store that delays and fails. */
+  ARCHIVE,
+  /** The controller takes backups. Then another cluster restores one, and goes on. */
+  BACKUP,
+
+  /** Rare things: wiped and full disks, damaged messages, unclean elections, rogue clients. */
+  ODD,
+  /** Only faults that make a broker silent or late, and long ones. */
+  SILENCE,
+  /** Nodes come and go, and an operator forces a recovery: {@link OperationFaults}. */
+  OPERATIONS,
+  /** {@link LinkFaults} brings one fault at a time, and judges it. */
+  LINKS,
+  /** The default settings, and one fault that {@link SickDisk} brings and judges. */
+  DISKS,
+  /** Three nodes with the topics of the workloads, but no clients: a test says what happens. */
+  SCRIPTED
+}

@@ -1,0 +1,15 @@
+package io.tidemark.simulation;
+
+/** Something that users or operators do with a cluster, and the checks of its results. */
+interface Workload {
+  /** It works until the faults end. */
+  default void start(SeededRandom random) {}
+
+  /** What it still waits for after the faults; null for nothing. */
+  default String missing() {
+    return null;
+  }
+
+  /** Its last checks, which may run the cluster further. */
+  default void atRest() {}
+}
