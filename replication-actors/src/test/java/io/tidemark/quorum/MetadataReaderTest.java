@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.replication.ReplicaEffect.Send;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -71,5 +73,36 @@ class MetadataReaderTest {
     answerAfter(10, 1_000);
 
     assertEquals(2, member.pass(650).sent(FetchRequest.class).get(0).to());
+  }
+
+  @Test
+  void a_voter_whose_log_has_failed_refers_an_observer_to_the_leader() {
+    answerAfter(10, 20);
+
+    assertEquals(List.of(new CurrentLeader(LEADER, EPOCH)), toldToObserver(member));
+  }
+
+  @Test
+  void a_voter_whose_vote_waits_for_its_disk_refers_an_observer_to_the_successor() {
+    LoneMember slow = LoneMember.restartedWith(knewLeader(EPOCH, LEADER));
+    answerFetch(slow, FetchResponse.of(0, 0, LEADER, EPOCH));
+    slow.core.applied(1);
+    slow.flushesAtOnce = false;
+    answerFetch(slow, FetchResponse.failed(ErrorCode.FENCED_LEADER_EPOCH, 2, EPOCH + 1));
+    answerFetch(
+        slow.pass(500), FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, 2, EPOCH + 1));
+    answerFetch(slow.pass(100), FetchResponse.of(0, 0, 2, EPOCH + 1));
+
+    assertEquals(List.of(new CurrentLeader(2, EPOCH + 1)), toldToObserver(slow));
+  }
+
+  private static void answerFetch(LoneMember voter, FetchResponse response) {
+    voter.give(
+        new QuorumInput.Answered(voter.sent(FetchRequest.class).get(0).requestId(), response));
+  }
+
+  private static List<CurrentLeader> toldToObserver(LoneMember voter) {
+    voter.give(new QuorumInput.Asked(9, LoneMember.fetch(4, LoneMember.directory(4), 1, 0, -1)));
+    return voter.answers(FetchResponse.class).stream().map(FetchResponse::currentLeader).toList();
   }
 }

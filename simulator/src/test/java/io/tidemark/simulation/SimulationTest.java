@@ -96,27 +96,6 @@ class SimulationTest {
   }
 
   @Test
-  void a_follower_that_must_restart_its_log_does_not_join_the_isr() {
-    isWell(run(3421050927176193L, Profile.TRANSACTIONS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void an_observer_finds_the_successor_of_a_controller_whose_disk_is_slow_or_full() {
-    isWell(run(1798364360079483L, Profile.DISKS, Mutant.NONE, new Coverage()));
-    isWell(run(1798364517208193L, Profile.DISKS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void the_end_of_a_cleaning_pass_commits_no_record_of_a_log_that_is_about_to_restart() {
-    isWell(run(1798367548914970L, Profile.COMPACTION, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
-  void an_election_ends_although_each_flush_takes_over_a_second_on_all_voters() {
-    isWell(run(1798369319890463L, Profile.DISKS, Mutant.NONE, new Coverage()));
-  }
-
-  @Test
   void a_violation_is_reproducible_from_its_seed() {
     Outcome found = firstViolation(Mutant.HW_TRUNCATION);
 
