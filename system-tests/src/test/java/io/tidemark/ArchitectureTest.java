@@ -44,6 +44,7 @@ class ArchitectureTest {
           "log.compaction",
           "common",
           "protocol",
+          "retry",
           "client.core",
           "machine.core",
           "entities.lease",

@@ -7,6 +7,7 @@ import io.tidemark.log.SuppliedBatches;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -40,7 +41,7 @@ final class MendAttempts {
   private final PartitionId partition;
   private Phase phase = Phase.PAUSED;
   private long dueAt;
-  private long pause;
+  private final Backoff pause = new Backoff(FIRST_PAUSE_NANOS, LAST_PAUSE_NANOS);
   private long diskSince;
   private long diskNanos;
   private MissingRange range;
@@ -128,8 +129,7 @@ final class MendAttempts {
     } else {
       stopsReplica = false;
       phase = Phase.PAUSED;
-      pause = Math.min(Math.max(2 * pause, FIRST_PAUSE_NANOS), LAST_PAUSE_NANOS);
-      dueAt = now + Math.max(pause, REST * diskNanos);
+      dueAt = now + Math.max(pause.next(), REST * diskNanos);
     }
     return phase == Phase.PAUSED;
   }
@@ -156,7 +156,7 @@ final class MendAttempts {
       mend(SuppliedBatches.NONE, now, out);
     } else {
       phase = Phase.FETCHING;
-      dueAt = now + ANSWER_NANOS + pause;
+      dueAt = now + ANSWER_NANOS + pause.last();
       out.add(new BrokerEffect.FetchRange(partition, sources.getFirst(), range));
     }
   }

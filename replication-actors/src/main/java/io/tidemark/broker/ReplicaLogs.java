@@ -9,6 +9,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
+import io.tidemark.retry.Backoff;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -36,7 +37,7 @@ final class ReplicaLogs {
   private static final class Log {
     private String failure;
     private int ledEpoch = -1;
-    private long delay;
+    private final Backoff delay = new Backoff(FIRST_RETRY_NANOS, LAST_RETRY_NANOS);
     private long retryAt = Long.MAX_VALUE;
     private long worksSince;
   }
@@ -79,12 +80,10 @@ final class ReplicaLogs {
   boolean failed(PartitionId partition, int ledEpoch, String failure, long now) {
     Log log = logs.computeIfAbsent(partition, id -> new Log());
     boolean isNews = log.failure == null;
-    boolean workedLong = isNews && now - log.worksSince > LAST_RETRY_NANOS;
-    log.delay =
-        log.delay == 0 || workedLong
-            ? FIRST_RETRY_NANOS
-            : Math.min(2 * log.delay, LAST_RETRY_NANOS);
-    log.retryAt = now + log.delay;
+    if (isNews && now - log.worksSince > LAST_RETRY_NANOS) {
+      log.delay.reset();
+    }
+    log.retryAt = now + log.delay.next();
     log.failure = failure;
     failed.put(partition, log);
     log.ledEpoch = Math.max(log.ledEpoch, ledEpoch);
@@ -136,7 +135,7 @@ final class ReplicaLogs {
   /** Ends the pauses of all failed logs, because the disk has space again. */
   void retryAll(long now) {
     for (Log log : logs.values()) {
-      log.delay = 0;
+      log.delay.reset();
       log.retryAt = log.retryAt == Long.MAX_VALUE ? log.retryAt : now;
     }
   }

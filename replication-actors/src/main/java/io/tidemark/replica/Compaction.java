@@ -14,6 +14,7 @@ import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -31,8 +32,6 @@ final class Compaction {
   /** A replica that misses a pass must copy the whole log. So passes wait this long for it. */
   private static final long OUT_OF_SYNC_WAIT_MS = 3_600_000;
 
-  private static final long FIRST_BACKOFF_MS = 1_000;
-  private static final long MAX_BACKOFF_MS = 600_000;
   private static final int MAX_WAITING = 100;
   private static final long NOT_DUE = Long.MAX_VALUE;
 
@@ -80,7 +79,7 @@ final class Compaction {
 
   private long dueSince = NOT_DUE;
   private long retryAt;
-  private long backoff;
+  private final Backoff backoffMs = new Backoff(1_000, 600_000);
 
   /** An end offset that is not stable yet, and since when it is not. */
   private long unstableOffset;
@@ -297,7 +296,7 @@ final class Compaction {
     nextCheckNanos = step.now() + intervalNanos();
     if (outcome instanceof Outcome.Done done) {
       dueSince = NOT_DUE;
-      backoff = 0;
+      backoffMs.reset();
       retryAt = 0;
       nextCheckNanos = step.now();
       report(null, 1, done.freedBytes(), done.deadBytes());
@@ -308,15 +307,14 @@ final class Compaction {
         answer(waiting.poll(), ErrorCode.NONE, "", done.freedBytes(), step);
       }
     } else if (outcome instanceof Outcome.Failed failed) {
-      backoff = Math.min(MAX_BACKOFF_MS, Math.max(FIRST_BACKOFF_MS, 2 * backoff));
-      retryAt = step.now() / MS + backoff;
+      retryAt = step.now() / MS + backoffMs.next();
       nextCheckNanos = step.now();
       report(failed.reason(), 0, 0, status.deadBytes());
       step.add(
           new ReplicaEffect.Report(
               true,
               "compaction failed, and is retried in %d s; no record is lost: %s"
-                  .formatted(backoff / 1_000, failed.reason())));
+                  .formatted(backoffMs.last() / 1_000, failed.reason())));
       fail(ErrorCode.KAFKA_STORAGE_ERROR, failed.reason(), step);
     } else if (!(outcome instanceof Outcome.Obsolete)) {
       throw new IllegalArgumentException("unknown outcome " + outcome);

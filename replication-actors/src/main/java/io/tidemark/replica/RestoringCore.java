@@ -11,15 +11,13 @@ import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.Backoff;
 
 /**
  * Fills a replica's log from a backup while its partition has no leader. It reads the next event
  * while the disk writes the last one, and retries each failure. A node's replicas take turns.
  */
 final class RestoringCore implements Role.Active {
-
-  private static final long FIRST_PAUSE_MS = 50;
-  private static final long LONGEST_PAUSE_MS = 2_000;
 
   private final LogWriter writer;
   private final CatchUpScheduler turns;
@@ -28,7 +26,7 @@ final class RestoringCore implements Role.Active {
   private long nextRequestId;
   private boolean reading;
   private long readAt;
-  private long pauseMs;
+  private final Backoff pauseMs = new Backoff(50, 2_000);
 
   /** The event that waits for the disk; null for none. */
   private LogEvent unwritten;
@@ -55,14 +53,14 @@ final class RestoringCore implements Role.Active {
     if (read.failure() != null && failed == null) {
       step.add(
           new ReplicaEffect.Report(true, "cannot read the backup, and retries: " + read.failure()));
+      pauseMs.reset();
     }
-    pauseMs = failed == null ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
     failed = read.failure() == null ? null : read;
     unwritten = read.event();
     complete = failed == null && unwritten == null;
     if (unwritten == null) {
       releaseTurn();
-      readAt = step.now() + pauseMs * ReplicaSettings.NANOS_PER_MS;
+      readAt = step.now() + pauseMs.next() * ReplicaSettings.NANOS_PER_MS;
     }
     timePassed(step);
   }

@@ -11,6 +11,7 @@ import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.Backoff;
 import java.util.List;
 
 /**
@@ -53,12 +54,14 @@ final class Uploads {
   private long uploadAt = NEVER;
   private long listAt;
   private long retryAt;
-  private long backoffMs;
+  private final Backoff backoffMs;
   private boolean lastWasBase;
   private String failure;
 
   Uploads(ArchiveSettings settings, LeaderCore leader, LogWriter writer) {
     this.settings = settings;
+    this.backoffMs =
+        new Backoff(FIRST_BACKOFF_MS, Math.min(MAX_BACKOFF_MS, settings.uploadIntervalMs()));
     this.leader = leader;
     this.writer = writer;
     this.wanted = leader.epochStart();
@@ -213,11 +216,10 @@ final class Uploads {
           new ReplicaEffect.Report(
               true,
               "cannot upload records; they stay on the disk until a retry succeeds: " + reason));
+      backoffMs.reset();
     }
-    long longest = Math.min(MAX_BACKOFF_MS, settings.uploadIntervalMs());
-    backoffMs = Math.min(longest, failure == null ? FIRST_BACKOFF_MS : 2 * backoffMs);
     failure = reason;
-    retryAt = step.now() + backoffMs * MS;
+    retryAt = step.now() + backoffMs.next() * MS;
     // The object may have been written.
     listAt = 0;
   }

@@ -1,5 +1,6 @@
 package io.tidemark.client.core;
 
+import io.tidemark.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,6 @@ public final class TableCore<K, V> {
   /** A topic may be created after its table starts. */
   private static final int MAX_MISSING_SECONDS = 30;
 
-  private static final int MAX_PAUSE_SECONDS = 32;
   private static final long NONE = -1;
 
   /** Null while the table does not read. */
@@ -42,7 +42,7 @@ public final class TableCore<K, V> {
   private long seconds;
   private long missingSince = NONE;
   private long pausedUntil;
-  private int pauseSeconds = 1;
+  private final Backoff pauseSeconds = new Backoff(1, 32);
 
   /** Call it at the start, and then every second. The look-up finds added partitions. */
   public List<TableEffect<K, V>> secondPassed() {
@@ -132,7 +132,7 @@ public final class TableCore<K, V> {
     }
     if (!isLoaded) {
       isLoaded = true;
-      pauseSeconds = 1;
+      pauseSeconds.reset();
       out.add(new TableEffect.Loaded<>(rows.values()));
     }
     answeredCalls = endsFor;
@@ -144,8 +144,7 @@ public final class TableCore<K, V> {
 
   /** The table cannot continue at its position. It loads again, later after each failed load. */
   public List<TableEffect<K, V>> readFailed(String reason) {
-    pausedUntil = seconds + pauseSeconds;
-    pauseSeconds = Math.min(2 * pauseSeconds, MAX_PAUSE_SECONDS);
+    pausedUntil = seconds + pauseSeconds.next();
     return List.of(stop(reason));
   }
 

@@ -5,6 +5,7 @@ import io.tidemark.channel.ConnectionTarget;
 import io.tidemark.channel.Connections;
 import io.tidemark.channel.Listener;
 import io.tidemark.channel.Port;
+import io.tidemark.retry.Backoff;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -39,7 +40,7 @@ final class Liveness {
     private Connection connection;
     private boolean wasConnected;
     private boolean isReported;
-    private long pauseNanos;
+    private final Backoff pause = new Backoff(FIRST_RETRY_NANOS, RETRY_NANOS);
 
     Link(int broker, Peer peer) {
       this.broker = broker;
@@ -135,7 +136,7 @@ final class Liveness {
               opened -> {
                 opened.keepIdle();
                 dead.remove(link.broker);
-                link.pauseNanos = 0;
+                link.pause.reset();
               });
       link.connection.closed().thenRun(() -> lost(link));
     } catch (IOException e) {
@@ -158,7 +159,7 @@ final class Liveness {
       link.isReported = true;
       died.accept(link.broker, link.peer.incarnation());
     }
-    connections.schedule(link.pauseNanos, () -> connect(link));
-    link.pauseNanos = Math.min(RETRY_NANOS, 2 * link.pauseNanos + FIRST_RETRY_NANOS);
+    connections.schedule(link.pause.last(), () -> connect(link));
+    link.pause.next();
   }
 }
