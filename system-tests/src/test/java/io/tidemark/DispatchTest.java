@@ -51,18 +51,15 @@ class DispatchTest {
               "FetchRange Local RangeFetched"),
           new Exemption("ClusterJoin Decision", "it waits", "Wait"),
           new Exemption(
-              "ControllerReplica QuorumEffect",
-              "QuorumTransport sends the others",
+              "ControllerReplicaCore QuorumEffect",
+              "MemberGate sends the others",
               "SendBegin SendEnd SendHello SendVote"),
           new Exemption(
-              "ControllerReplica ReplicaEffect",
+              "ControllerReplicaCore ReplicaEffect",
               "refused: a quorum does not want them",
               "CheckCompaction CheckRetention Clean DiskIsSlow FindAndAnswer Forward"
                   + " ReadBackup ProposeIsr Verify WalkAndAnswer ReadTrailer UseArchive"),
-          new Exemption(
-              "DirectoryGate Verdict",
-              "ControllerReplica does the first; the second needs nothing",
-              "Accept Drop"),
+          new Exemption("MemberGate Verdict", "it needs nothing", "Drop"),
           new Exemption(
               "DiskWork BrokerEffect",
               "refused: BrokerNode does the others",
@@ -136,8 +133,8 @@ class DispatchTest {
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
                   + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
           new Exemption(
-              "QuorumTransport QuorumEffect",
-              "ControllerReplica does the others",
+              "MemberGate QuorumEffect",
+              "ControllerReplicaCore does the others",
               "AnswerHello AnswerVote AnswerVoterChange BecameLeader Fatal HighWatermarkMoved"
                   + " LeaderKnown LostLeadership RecordsRead RecoverLog Replicate SnapshotLoaded"
                   + " SnapshotRead TakeSnapshot"

@@ -32,7 +32,12 @@ public sealed interface ControllerEffect {
    * ControllerInput.LogEndReported} with the broker's epoch and this leader epoch.
    */
   record AskLogEnd(PartitionId partition, int leaderEpoch, Broker broker)
-      implements ControllerEffect {}
+      implements ControllerEffect {
+    public ControllerInput.LogEndReported answer(int lastEpoch, long endOffset) {
+      return new ControllerInput.LogEndReported(
+          partition, leaderEpoch, broker.id(), broker.epoch(), lastEpoch, endOffset);
+    }
+  }
 
   /** A message for the operator. */
   record Warn(String message) implements ControllerEffect {}

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Converts between metadata records and record batches. A pure core. */
 public final class MetadataFeed {
@@ -35,6 +36,14 @@ public final class MetadataFeed {
    * @throws UnsupportedLevelException at a feature level above this build's
    */
   public static MetadataChange change(MetadataImage image, ByteBuffer batches, long limit) {
+    return change(image, batches, limit, MetadataRecordCodec::decode);
+  }
+
+  public static MetadataChange change(
+      MetadataImage image,
+      ByteBuffer batches,
+      long limit,
+      Function<byte[], MetadataRecord> decoder) {
     Set<PartitionId> partitions = new LinkedHashSet<>();
     MetadataImage next = image;
     for (RecordBatch batch : RecordBatches.list(batches.duplicate())) {
@@ -44,7 +53,7 @@ public final class MetadataFeed {
       batch.validate();
       for (Record record : batch.records()) {
         if (record.offset() >= next.nextOffset()) {
-          MetadataRecord decoded = recordOf(batch, record);
+          MetadataRecord decoded = recordOf(batch, record, decoder);
           checkLevel(decoded);
           partitions.addAll(touchedBy(decoded, next));
           next = next.apply(record.offset(), decoded);
@@ -73,13 +82,14 @@ public final class MetadataFeed {
   }
 
   /** Control batches only mark the start of an epoch. */
-  private static MetadataRecord recordOf(RecordBatch batch, Record record) {
+  private static MetadataRecord recordOf(
+      RecordBatch batch, Record record, Function<byte[], MetadataRecord> decoder) {
     if (batch.isControl()) {
       return new MetadataRecord.LeaderStarted(-1, batch.leaderEpoch());
     }
     byte[] bytes = new byte[record.value().remaining()];
     record.value().duplicate().get(bytes);
-    return MetadataRecordCodec.decode(bytes);
+    return decoder.apply(bytes);
   }
 
   /** Creates one batch, so that the records are appended atomically. */

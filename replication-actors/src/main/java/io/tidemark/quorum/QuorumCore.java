@@ -31,7 +31,7 @@ import java.util.Objects;
  * inputs wait in order. They are handled after the promise is durable. The only exception is a
  * fetch, which may be referred to the leader at once.
  */
-public final class QuorumCore {
+public class QuorumCore {
   /** Maximum number of waiting inputs; further ones are dropped, as a network would. */
   private static final int MAX_WAITING = 10_000;
 

@@ -159,15 +159,7 @@ public final class ControllerFixture {
   private void answer(AskLogEnd ask) {
     LogEndReported end = logEnds.get(ask.broker().id());
     if (end != null) {
-      core.on(
-          new LogEndReported(
-              ask.partition(),
-              ask.leaderEpoch(),
-              ask.broker().id(),
-              ask.broker().epoch(),
-              end.lastEpoch(),
-              end.endOffset()),
-          now);
+      core.on(ask.answer(end.lastEpoch(), end.endOffset()), now);
     }
   }
 

@@ -5,25 +5,19 @@ import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
 /**
- * Metadata in its batches, for a shell outside of this package. Remembers what it wrote, since to
+ * Metadata in its batches, for a shell outside of this package. Remembers what it read, since to
  * decode it again for each reader would take most of the time.
  */
 public final class SimMetadata {
-  private final Map<Integer, List<MetadataRecord>> byChecksum = new HashMap<>();
+  private final Map<ByteBuffer, MetadataRecord> decoded = new HashMap<>();
 
-  public ByteBuffer batchOf(List<MetadataRecord> records, long timestamp) {
-    ByteBuffer batch = MetadataFeed.batchOf(records, timestamp);
-    byChecksum.put(RecordBatch.at(batch, batch.position()).crc(), records);
-    return batch;
-  }
-
-  public ByteBuffer snapshotOf(MetadataImage image) {
-    return MetadataSnapshot.of(image);
+  public MetadataRecord decode(byte[] record) {
+    return decoded.computeIfAbsent(
+        ByteBuffer.wrap(record), it -> MetadataRecordCodec.decode(record));
   }
 
   /** Whether a snapshot comes to the same as the records that it stands for. */
@@ -42,15 +36,6 @@ public final class SimMetadata {
 
   /** The image with this one batch. */
   public MetadataImage apply(MetadataImage image, RecordBatch batch) {
-    List<MetadataRecord> records = byChecksum.get(batch.crc());
-    if (records == null) {
-      return MetadataFeed.apply(image, batch.buffer(), Long.MAX_VALUE);
-    }
-    MetadataImage next = image;
-    long offset = batch.baseOffset();
-    for (MetadataRecord record : records) {
-      next = next.apply(offset++, record);
-    }
-    return next;
+    return MetadataFeed.change(image, batch.buffer(), Long.MAX_VALUE, this::decode).after();
   }
 }

@@ -25,15 +25,13 @@ final class BackupShell implements BackupPort {
   private static final BackupSettings SETTINGS = new BackupSettings(true, 300, 1_500, 5_000, 40);
 
   private final QuorumShell quorum;
-  private final ControllerShell controller;
   private final Node node;
   private final Simulation sim;
   private final BackupCore core;
   private boolean stopped;
 
-  BackupShell(QuorumShell quorum, ControllerShell controller) {
+  BackupShell(QuorumShell quorum) {
     this.quorum = quorum;
-    this.controller = controller;
     this.node = quorum.node;
     this.sim = node.sim;
     this.core = new BackupCore(SETTINGS, this);
@@ -125,7 +123,7 @@ final class BackupShell implements BackupPort {
         1,
         "a decision for backups",
         () ->
-            controller.decide(
+            quorum.replica.decide(
                 sim.rules.backupDecision(decision), it -> later(1, it, () -> answer.accept(it))));
   }
 

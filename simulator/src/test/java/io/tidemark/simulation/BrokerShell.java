@@ -7,6 +7,7 @@ import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.BrokerInput;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
@@ -162,7 +163,8 @@ final class BrokerShell {
     return replicas.values();
   }
 
-  void imageChanged(MetadataImage newer) {
+  void imageChanged(MetadataChange change) {
+    MetadataImage newer = change.after();
     if (newer.nextOffset() < metadataOffset) {
       throw new Violation(
           "30",
@@ -173,7 +175,7 @@ final class BrokerShell {
     if (sessions != null) {
       sessions.imageChanged(newer);
     }
-    give(new BrokerInput.MetadataChanged(newer));
+    give(new BrokerInput.MetadataChanged(change));
     coordinators.imageChanged(sim.rules.coordinated(newer));
     StandbySet.Changes changes = standbySet.imageChanged(newer);
     changes.stopped().forEach(it -> standbys.remove(it).runtime.stop());
@@ -187,9 +189,9 @@ final class BrokerShell {
     return standbys.get(partition);
   }
 
-  void controllerMoved(int leader) {
+  void controllerMoved(int leader, boolean reachable) {
     controller = leader;
-    give(new BrokerInput.ControllerMoved(leader, leader >= 0));
+    give(new BrokerInput.ControllerMoved(leader, reachable));
   }
 
   /** The process of that incarnation of a broker was seen to end. */

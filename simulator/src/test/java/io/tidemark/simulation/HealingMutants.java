@@ -1,7 +1,6 @@
 package io.tidemark.simulation;
 
 import io.tidemark.common.PartitionState;
-import io.tidemark.controller.ControllerEffect;
 import io.tidemark.log.LogState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.MetadataSnapshot;
@@ -62,11 +61,8 @@ final class HealingMutants {
   /** The controller removes a voter that does not work, but adds no successor. */
   static final class VoterNotAddedAgain extends Rules {
     @Override
-    ControllerEffect controllerEffect(ControllerEffect effect) {
-      return effect instanceof ControllerEffect.ChangeVoters it
-              && it.change() instanceof VoterChange.Add
-          ? null
-          : effect;
+    boolean heals(VoterChange change) {
+      return !(change instanceof VoterChange.Add);
     }
   }
 

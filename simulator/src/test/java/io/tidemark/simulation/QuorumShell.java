@@ -2,42 +2,50 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.controller.QuorumRequests;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.controller.ControllerCore;
+import io.tidemark.controller.ControllerEffect;
+import io.tidemark.controller.ControllerInput;
+import io.tidemark.controller.ControllerParts;
+import io.tidemark.controller.ControllerPort;
+import io.tidemark.controller.ControllerReplicaCore;
+import io.tidemark.controller.MemberDirectory;
+import io.tidemark.controller.MemberGate;
+import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
-import io.tidemark.protocol.QuorumMessage.HelloRequest;
-import io.tidemark.protocol.QuorumMessage.HelloResponse;
-import io.tidemark.protocol.QuorumMessage.VoteResponse;
-import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.quorum.DirectoryCheck;
-import io.tidemark.quorum.DirectoryCheck.Verdict;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.QuorumMember;
-import io.tidemark.quorum.VoterChange;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.simulation.Scheduler.Kind;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.LongFunction;
 
 /** A process's member of the controller quorum, and the controller while it leads. */
-final class QuorumShell {
+final class QuorumShell implements ControllerPort, MemberDirectory {
   final Node node;
   final QuorumMember member;
   private final Simulation sim;
   private final QuorumCore core;
-  private final ControllerShell controller;
-  private final DirectoryCheck check;
+  final ControllerReplicaCore replica;
+  private final ControllerCore controller;
   private final Alarm alarm;
-  private final PendingRequests pendingRequests = new PendingRequests();
+  private final PendingRequests pending = new PendingRequests();
   private MetadataImage image = MetadataImage.EMPTY;
+  private boolean stopped;
+
+  /** Null unless it is active in the profile of backups. */
+  private BackupShell backups;
 
   /** What the invariants saw of it last. */
   int seenEpoch;
@@ -54,10 +62,14 @@ final class QuorumShell {
             ClusterTopology.address(node.id),
             sim.shape.voterAddresses());
     this.core = sim.rules.quorum(member, sim.shape.quorum());
-    this.check =
+    DirectoryCheck check =
         sim.rules.directoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
-    this.controller = new ControllerShell(this);
-    this.alarm = new Alarm(node, "quorum", () -> give(new QuorumInput.TimePassed()));
+    this.controller = new ControllerCore(sim.shape.controller(), node.build);
+    var network = new QuorumNetwork(this, node, sim);
+    this.replica =
+        new Watched(
+            new ControllerParts(member, core, controller, check, pending, this, network, this));
+    this.alarm = new Alarm(node, "quorum", replica::timePassed);
   }
 
   void start() {
@@ -82,240 +94,205 @@ final class QuorumShell {
   }
 
   boolean isActive() {
-    return controller.isActive();
+    return replica.isActive();
   }
 
   boolean isAlive() {
-    return node.quorum() == this;
+    return node.quorum() == this && !stopped;
+  }
+
+  MemberGate gate() {
+    return replica.gate();
   }
 
   void give(QuorumInput input) {
-    if (!isAlive()) {
-      return;
-    }
-    long now = node.clock();
-    List<QuorumEffect> effects = core.on(input, now, sim.random.next());
-    for (QuorumEffect effect : effects) {
-      sim.covering.quorum(effect);
-      sim.invariants.quorumEffect(this, effect);
-      perform(effect);
-    }
-    alarm.set(core.nextDeadline(now));
-    sim.invariants.quorumStepped(this);
-    sim.faults.quorumStepped(this, effects);
-  }
-
-  private void perform(QuorumEffect effect) {
-    if (effect instanceof QuorumEffect.Replicate replicate) {
-      replicate(replicate.effect());
-    } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
-      applyMetadata(moved.highWatermark());
-    } else if (effect instanceof QuorumEffect.SendVote vote) {
-      check
-          .expectationOf(vote.request().voterDirectory())
-          .ifPresent(
-              expected ->
-                  ask(
-                      vote.to(),
-                      vote.request(),
-                      (theirs, generation) -> theirs.expected(expected),
-                      token -> new QuorumInput.VoteArrived(token, vote.request()),
-                      answer -> new QuorumInput.VoteAnswered((VoteResponse) answer)));
-    } else if (effect instanceof QuorumEffect.AnswerVote answer) {
-      answer(answer.token(), answer.response());
-    } else if (effect instanceof QuorumEffect.SendBegin begin) {
-      tell(begin.to(), begin.message(), new QuorumInput.BeginArrived(begin.message()));
-    } else if (effect instanceof QuorumEffect.SendEnd end) {
-      tell(end.to(), end.message(), new QuorumInput.EndArrived(end.message()));
-    } else if (effect instanceof QuorumEffect.SendHello hello) {
-      greet(hello.address(), hello.request());
-    } else if (effect instanceof QuorumEffect.AnswerHello answer) {
-      answer(answer.token(), answer.response());
-    } else if (effect instanceof QuorumEffect.BecameLeader now) {
-      controller.led(now);
-    } else if (effect instanceof QuorumEffect.LostLeadership) {
-      controller.deactivate();
-    } else if (effect instanceof QuorumEffect.VotersAppended appended) {
-      controller.votersAppended(appended.offset());
-    } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
-      answer(answer.token(), QuorumRequests.responseOf(answer));
-    } else if (effect instanceof QuorumEffect.TakeSnapshot) {
-      takeSnapshot();
-    } else if (effect instanceof QuorumEffect.SnapshotLoaded loaded) {
-      applyMetadata(loaded.snapshot().endOffset());
-    } else if (effect instanceof QuorumEffect.RecordsRead read) {
-      applyUpTo(read.endOffset());
-    } else if (effect instanceof QuorumEffect.SnapshotRead read) {
-      applyUpTo(read.snapshot().endOffset());
-    } else if (effect instanceof QuorumEffect.RecoverLog) {
-      node.recover(node.metadata());
-      sim.rules.recoverLog(this);
-    } else if (effect instanceof QuorumEffect.LeaderKnown known) {
-      node.broker().controllerMoved(known.leaderId());
-    } else if (!(effect instanceof QuorumEffect.Fatal)) {
-      throw new IllegalArgumentException("unknown effect " + effect);
-    }
-  }
-
-  private void replicate(ReplicaEffect effect) {
-    if (effect instanceof ReplicaEffect.Persist persist) {
-      node.persist(
-          node.metadata(),
-          persist.event(),
-          state -> give(new QuorumInput.LogPersisted(sim.rules.metadata(state))),
-          () -> give(new QuorumInput.LogFailed()));
-    } else if (effect instanceof ReplicaEffect.Send send) {
-      ask(
-          send.to(),
-          send.request(),
-          (theirs, generation) -> theirs.asked(generation, send.request()),
-          token -> new QuorumInput.Asked(token, send.request()),
-          answer -> new QuorumInput.Answered(send.requestId(), (ReplicaResponse) answer));
-    } else if (effect instanceof ReplicaEffect.ReadAndAnswer read) {
-      answer(
-          read.token(),
-          read.head()
-              .withRecords(node.metadata().read(read.from(), read.limit(), read.maxBytes())));
-    } else if (effect instanceof ReplicaEffect.Answer answer) {
-      answer(answer.token(), answer.response());
-    } else if (!(effect instanceof ReplicaEffect.Report)) {
-      throw new IllegalArgumentException("no quorum has the effect " + effect);
-    }
-  }
-
-  private void ask(
-      int to,
-      Object request,
-      BiFunction<DirectoryCheck, Long, Verdict> judge,
-      LongFunction<QuorumInput> arrival,
-      Function<Object, QuorumInput> result) {
-    UUID sender = node.directory();
-    long generation = node.generation;
-    if (sim.faults.operations.keepsApart(node, sim.node(to))) {
-      return;
-    }
-    sim.network.send(
-        node.id,
-        to,
-        request,
-        () -> {
-          QuorumShell asked = sim.node(to).quorum();
-          if (!node.hasVoteOf(sender) && !(isAlive() && node.isOldCopy)) {
-            sim.faults.voters().lostVoterSeen();
-          }
-          if (asked == null) {
-            return;
-          }
-          long theirs = asked.node.generation;
-          asked.node.hasHeardOfRecovery |= generation > theirs;
-          Verdict verdict = judge.apply(asked.check, generation);
-          if (verdict instanceof DirectoryCheck.Refuse refusal) {
-            reply(to, theirs, refusal, () -> passes(check.expected(refusal.expected())));
-          } else if (asked.passes(verdict)) {
-            asked.asked(
-                arrival, answer -> reply(to, theirs, answer, () -> give(result.apply(answer))));
-          }
-        });
-  }
-
-  private void reply(int from, long generation, Object answer, Runnable delivery) {
-    sim.network.send(
-        from,
-        node.id,
-        answer,
-        () -> {
-          if (isAlive()) {
-            node.hasHeardOfRecovery |= generation > node.generation;
-            delivery.run();
-          }
-        });
-  }
-
-  /** Carries out the verdict, and returns whether the quorum gets the message. */
-  private boolean passes(Verdict verdict) {
-    if (verdict instanceof DirectoryCheck.Adopt adopt) {
-      node.generation = adopt.generation();
-    } else if (verdict instanceof DirectoryCheck.Renew renew) {
-      node.renew(renew.generation());
-    }
-    return verdict instanceof DirectoryCheck.Accept;
-  }
-
-  private void greet(String address, HelloRequest hello) {
-    ask(
-        ClusterTopology.idOf(address),
-        hello,
-        DirectoryCheck::greeted,
-        token -> new QuorumInput.HelloArrived(token, hello),
-        answer -> new QuorumInput.HelloAnswered((HelloResponse) answer));
-  }
-
-  void greetAbsent() {
-    HelloRequest hello =
-        new HelloRequest(node.id, member.directoryId(), member.address(), false, true);
-    check.toGreet(node.clock(), member.voterAddresses()).forEach(address -> greet(address, hello));
-  }
-
-  void changeVoters(VoterChange change) {
-    give(new QuorumInput.VoterChangeRequested(pendingRequests.remember(answer -> {}), change));
-  }
-
-  private void asked(LongFunction<QuorumInput> request, Consumer<Object> requester) {
-    long token = pendingRequests.remember(requester);
-    give(request.apply(token));
-  }
-
-  private void tell(int to, Object message, QuorumInput input) {
-    sim.network.send(
-        node.id,
-        to,
-        message,
-        () -> {
-          QuorumShell recipient = sim.node(to).quorum();
-          if (recipient != null) {
-            recipient.give(input);
-          }
-        });
-  }
-
-  long remember(Consumer<?> requester) {
-    return pendingRequests.remember(requester);
-  }
-
-  void answer(long token, Object response) {
-    sim.covering.answer(response);
-    pendingRequests.answer(token, response);
-  }
-
-  /** None comes when it fails; one that comes late meets another log. */
-  private void takeSnapshot() {
-    if (!sim.faults.voters().snapshotFails()) {
-      QuorumInput made =
-          new QuorumInput.SnapshotMade(image.nextOffset(), sim.metadata.snapshotOf(image));
-      node.after(1 + sim.random.below(20 * MS), Kind.LOCAL, "a snapshot", () -> give(made));
-    }
-  }
-
-  private void applyMetadata(long highWatermark) {
-    applyUpTo(highWatermark);
-    controller.committed(highWatermark);
-  }
-
-  private void applyUpTo(long offset) {
-    if (offset <= image.nextOffset()) {
-      return;
-    }
-    MetadataImage newer = sim.invariants.imageAt(this, offset);
-    if (sim.upgrades.mayApply(node, newer)) {
-      image = newer;
-      sim.rules.applied(core, image.nextOffset());
-      node.broker().imageChanged(image);
-    }
+    replica.give(input);
   }
 
   /** A request to the controller, whether it is one or not. */
   void asked(ControllerRequest request, Consumer<Object> requester) {
-    long token = pendingRequests.remember(requester);
-    controller.asked(token, request);
+    Consumer<Object> answer = requester.andThen(sim.covering::answer);
+    boolean changes =
+        request instanceof ControllerRequest.AddVoter
+            || request instanceof ControllerRequest.RemoveVoter;
+    if (changes && !sim.faults.voters().mayChangeVoters()) {
+      answer.accept(new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));
+    } else {
+      replica.requested(sim.rules.controllerRequest(this, request), answer::accept);
+    }
+  }
+
+  @Override
+  public long now() {
+    return node.clock();
+  }
+
+  @Override
+  public long wallClockMs() {
+    return sim.now / MS;
+  }
+
+  @Override
+  public long random() {
+    return sim.random.next();
+  }
+
+  @Override
+  public void wakeAt(long deadline) {
+    alarm.set(deadline);
+  }
+
+  @Override
+  public void persist(LogEvent event) {
+    node.persist(
+        node.metadata(),
+        event,
+        state -> give(new QuorumInput.LogPersisted(sim.rules.metadata(state))),
+        () -> give(new QuorumInput.LogFailed()));
+  }
+
+  @Override
+  public void recoverLog() {
+    node.recover(node.metadata());
+    sim.rules.recoverLog(this);
+  }
+
+  @Override
+  public void answer(ReplicaEffect.ReadAndAnswer read) {
+    ByteBuffer batches = node.metadata().read(read.from(), read.limit(), read.maxBytes());
+    pending.answer(read.token(), read.answerWith(batches));
+  }
+
+  @Override
+  public ByteBuffer read(long from, long limit, int maxBytes) {
+    SimulatedLog log = node.metadata();
+    ByteBuffer batches = log.read(from, from < log.state().startOffset() ? from : limit, maxBytes);
+    if (batches.hasRemaining() && sim.random.happens(0.9)) {
+      return batches;
+    }
+    node.after(sim.random.below(2 * MS), Kind.DISK, "metadata", () -> replica.wasRead(batches));
+    return null;
+  }
+
+  @Override
+  public MetadataRecord decode(byte[] record) {
+    return sim.metadata.decode(record);
+  }
+
+  @Override
+  public void imageChanged(MetadataChange change, boolean isSnapshot) {
+    stopped = stopped || !sim.upgrades.mayApply(node, change.after());
+    if (isAlive()) {
+      image = change.after();
+      node.broker().imageChanged(change);
+    }
+  }
+
+  @Override
+  public void controllerMoved(int leader, String address) {
+    node.broker().controllerMoved(leader, address != null);
+  }
+
+  @Override
+  public void runBackups(boolean active) {
+    if (backups != null) {
+      backups.stop();
+    }
+    backups = active && sim.mix.has(Trait.BACKUP) ? new BackupShell(this) : null;
+  }
+
+  @Override
+  public void askBackups(
+      ControllerRequest.RunBackupTask task, Consumer<ControllerResponse> answer) {
+    answer.accept(backups.asked(task));
+  }
+
+  @Override
+  public void report(boolean warning, String message) {
+    sim.trace.note(message);
+  }
+
+  @Override
+  public void stop(String reason) {
+    stopped = true;
+  }
+
+  @Override
+  public UUID clusterId() {
+    return image.clusterId();
+  }
+
+  @Override
+  public long generation() {
+    return node.generation;
+  }
+
+  @Override
+  public void adopt(long generation) {
+    node.generation = generation;
+  }
+
+  @Override
+  public void renew(long generation, String reason) {
+    node.renew(generation);
+  }
+
+  /** Shows each step to the invariants, the faults and the mutants. */
+  private final class Watched extends ControllerReplicaCore {
+    private long ranAt = node.clock();
+
+    Watched(ControllerParts parts) {
+      super(parts, MetadataImage.EMPTY);
+    }
+
+    @Override
+    public void give(QuorumInput input) {
+      if (input instanceof QuorumInput.SnapshotMade) {
+        // None comes when it fails; one that comes late meets another log.
+        if (!sim.faults.voters().snapshotFails()) {
+          node.after(
+              1 + sim.random.below(20 * MS), Kind.LOCAL, "a snapshot", () -> super.give(input));
+        }
+      } else if (isAlive()) {
+        super.give(input);
+      }
+    }
+
+    @Override
+    protected void performAll(List<QuorumEffect> effects) {
+      for (QuorumEffect effect : effects) {
+        sim.covering.quorum(effect);
+        sim.invariants.quorumEffect(QuorumShell.this, effect);
+        perform(effect);
+      }
+      sim.invariants.quorumStepped(QuorumShell.this);
+      sim.faults.quorumStepped(QuorumShell.this, effects);
+    }
+
+    @Override
+    public void control(ControllerInput input) {
+      sim.rules.controllerWaited(controller, ranAt, now());
+      ranAt = now();
+      if (input instanceof ControllerInput.Heal && !sim.mix.has(Trait.OPERATIONS)) {
+        return;
+      }
+      if (input instanceof ControllerInput.Activated it) {
+        sim.coverage.count("controller-activated");
+        MetadataImage inherited = sim.rules.inherited(it.committed());
+        super.control(new ControllerInput.Activated(it.epoch(), inherited, it.nextOffset()));
+      } else if (isAlive()) {
+        super.control(input);
+      }
+    }
+
+    @Override
+    protected void carryOut(ControllerEffect effect) {
+      if (!(effect instanceof ControllerEffect.ChangeVoters it)) {
+        super.carryOut(effect);
+      } else if (sim.faults.voters().mayChangeVoters() && sim.rules.heals(it.change())) {
+        sim.coverage.count("voter-healed");
+        super.carryOut(effect);
+      }
+    }
   }
 }

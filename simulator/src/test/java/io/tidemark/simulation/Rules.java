@@ -10,7 +10,6 @@ import io.tidemark.cluster.journal.Streams;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerCore;
-import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.Decision;
 import io.tidemark.entities.lease.EndedSessions;
 import io.tidemark.entities.lease.FailoverCore;
@@ -33,6 +32,7 @@ import io.tidemark.quorum.DirectoryCheck;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumMember;
 import io.tidemark.quorum.QuorumSettings;
+import io.tidemark.quorum.VoterChange;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.ReplicaEffect;
@@ -122,10 +122,6 @@ class Rules {
     member.start();
   }
 
-  void applied(QuorumCore member, long endOffset) {
-    member.applied(endOffset);
-  }
-
   /** What a quorum member finds after a restart. */
   LogState recovered(LogState metadataLog) {
     return metadataLog;
@@ -194,9 +190,9 @@ class Rules {
     return new DirectoryCheck(directory, generation, log, image);
   }
 
-  /** What the shell of the controller does for this effect; null for nothing. */
-  ControllerEffect controllerEffect(ControllerEffect effect) {
-    return effect;
+  /** Whether the quorum gets this change that the controller wants. */
+  boolean heals(VoterChange change) {
+    return true;
   }
 
   /** The metadata with which a controller begins. */

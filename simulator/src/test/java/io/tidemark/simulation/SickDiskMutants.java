@@ -101,7 +101,12 @@ final class SickDiskMutants {
   /** A node gets metadata only through its own log. */
   static final class MetadataNeedsDisk extends Rules {
     @Override
-    void applied(QuorumCore member, long endOffset) {}
+    QuorumCore quorum(QuorumMember member, QuorumSettings settings) {
+      return new QuorumCore(member, settings) {
+        @Override
+        public void applied(long endOffset) {}
+      };
+    }
   }
 
   /** After a failure of its log, the member starts again with the metadata on its disk. */

@@ -3,7 +3,7 @@ package io.tidemark.cluster.internal;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
-import io.tidemark.controller.actor.MemberDirectory;
+import io.tidemark.controller.MemberDirectory;
 import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.version.FeatureLevel;
 import java.io.IOException;

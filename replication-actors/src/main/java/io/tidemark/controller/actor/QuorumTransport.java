@@ -2,15 +2,15 @@ package io.tidemark.controller.actor;
 
 import akka.actor.ActorSelection;
 import akka.actor.Address;
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.controller.ControllerEffect;
 import io.tidemark.controller.ControllerInput;
-import io.tidemark.metadata.Broker;
+import io.tidemark.controller.ControllerPort;
+import io.tidemark.controller.MemberDirectory;
 import io.tidemark.protocol.QuorumMessage;
-import io.tidemark.quorum.DirectoryCheck;
-import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
@@ -18,10 +18,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 
 /** Sends messages to other members of the quorum. */
-final class QuorumTransport {
+final class QuorumTransport implements ControllerPort.Network {
   /** The answer to {@link #askLogEnd}. */
   record LogEnd(ControllerInput.LogEndReported report) implements ReplicaMessage.Local {}
 
@@ -32,87 +31,61 @@ final class QuorumTransport {
   private static final Duration LOG_END_ANSWER = Duration.ofSeconds(10);
 
   private final ActorContext<ReplicaMessage> context;
-  private final IntFunction<String> addresses;
+  private final ActorRef<?> broker;
   private final MemberDirectory directory;
   private final Map<String, ActorSelection> members = new HashMap<>();
 
-  /**
-   * @param addresses returns a member's address; null when unknown
-   */
   QuorumTransport(
-      ActorContext<ReplicaMessage> context,
-      IntFunction<String> addresses,
-      MemberDirectory directory) {
+      ActorContext<ReplicaMessage> context, ActorRef<?> broker, MemberDirectory directory) {
     this.directory = directory;
     this.context = context;
-    this.addresses = addresses;
+    this.broker = broker;
   }
 
-  void deliver(QuorumEffect.Message effect, DirectoryCheck check) {
-    if (effect instanceof QuorumEffect.SendVote vote) {
-      check
-          .expectationOf(vote.request().voterDirectory())
-          .ifPresent(
-              it ->
-                  send(
-                      vote.to(),
-                      new ReplicaMessage.Vote(vote.request(), it, context.getSelf().narrow())));
-    } else if (effect instanceof QuorumEffect.SendBegin begin) {
-      send(begin.to(), new ReplicaMessage.Begin(begin.message()));
-    } else if (effect instanceof QuorumEffect.SendEnd end) {
-      send(end.to(), new ReplicaMessage.End(end.message()));
-    } else if (effect instanceof QuorumEffect.SendHello hello) {
-      greet(hello.address(), hello.request());
-    } else {
-      throw new IllegalArgumentException("unknown message " + effect);
-    }
-  }
-
-  /** Sends a request for the metadata log. */
-  void ask(ReplicaEffect.Send send) {
+  @Override
+  public void ask(String address, ReplicaEffect.Send send) {
     var ask = new ReplicaMessage.Ask(send.requestId(), send.request(), context.getSelf().narrow());
-    send(
-        send.to(),
-        new ReplicaMessage.QuorumAsk(directory.clusterId(), directory.generation(), ask));
+    tell(address, new ReplicaMessage.QuorumAsk(directory.clusterId(), directory.generation(), ask));
   }
 
-  void greet(String address, QuorumMessage.HelloRequest hello) {
+  @Override
+  public void askVote(
+      String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected) {
+    tell(address, new ReplicaMessage.Vote(request, expected, context.getSelf().narrow()));
+  }
+
+  @Override
+  public void greet(String address, QuorumMessage.HelloRequest hello) {
     tell(
         address,
         new ReplicaMessage.Hello(hello, directory.generation(), context.getSelf().narrow()));
   }
 
-  void send(int to, ReplicaMessage message) {
-    String address = addresses.apply(to);
-    if (address != null) {
-      tell(address, message);
-    }
+  @Override
+  public void begin(String address, QuorumMessage.BeginQuorumEpoch message) {
+    tell(address, new ReplicaMessage.Begin(message));
   }
 
-  void tell(String address, ReplicaMessage message) {
+  @Override
+  public void end(String address, QuorumMessage.EndQuorumEpoch message) {
+    tell(address, new ReplicaMessage.End(message));
+  }
+
+  private void tell(String address, ReplicaMessage message) {
     members
         .computeIfAbsent(address, it -> at(it, PATH))
         .tell(message, akka.actor.ActorRef.noSender());
   }
 
   /** Asks a broker where its replica ends. The controller asks again if no answer arrives. */
-  void askLogEnd(ControllerEffect.AskLogEnd ask, String brokerPath) {
-    Broker broker = ask.broker();
+  @Override
+  public void askLogEnd(ControllerEffect.AskLogEnd ask) {
     Patterns.askWithReplyTo(
-            at(broker.address(), brokerPath),
+            at(ask.broker().address(), broker.path().toStringWithoutAddress()),
             replyTo -> new BrokerMessage.DescribeReplica(ask.partition(), Adapter.toTyped(replyTo)),
             LOG_END_ANSWER)
         .thenApply(ReplicaMessage.Described.class::cast)
-        .thenApply(
-            end ->
-                new ControllerInput.LogEndReported(
-                    ask.partition(),
-                    ask.leaderEpoch(),
-                    broker.id(),
-                    broker.epoch(),
-                    end.lastEpoch(),
-                    end.endOffset()))
-        .thenApply(LogEnd::new)
+        .thenApply(end -> new LogEnd(ask.answer(end.lastEpoch(), end.endOffset())))
         .thenAccept(context.getSelf()::tell);
   }
 

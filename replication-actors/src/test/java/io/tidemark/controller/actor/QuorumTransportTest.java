@@ -109,9 +109,8 @@ class QuorumTransportTest {
     early.spawn(
         Behaviors.<ReplicaMessage>setup(
             context -> {
-              new QuorumTransport(context, id -> address, null)
-                  .askLogEnd(
-                      new AskLogEnd(partition, 4, broker), slow.path().toStringWithoutAddress());
+              new QuorumTransport(context, slow, null)
+                  .askLogEnd(new AskLogEnd(partition, 4, broker));
               return Behaviors.monitor(ReplicaMessage.class, reports.getRef(), Behaviors.ignore());
             }));
 
@@ -125,14 +124,13 @@ class QuorumTransportTest {
         context ->
             Behaviors.withTimers(
                 timers -> {
-                  QuorumTransport mail = new QuorumTransport(context, id -> address, null);
+                  QuorumTransport mail = new QuorumTransport(context, null, null);
                   int[] epoch = {0};
                   ReplicaMessage tick = new ControllerReplica.Resign();
                   timers.startTimerWithFixedDelay(tick, EACH);
                   return Behaviors.receiveMessage(
                       message -> {
-                        mail.send(
-                            2, new ReplicaMessage.Begin(new BeginQuorumEpoch(++epoch[0], 1, null)));
+                        mail.begin(address, new BeginQuorumEpoch(++epoch[0], 1, null));
                         return Behaviors.same();
                       });
                 }));

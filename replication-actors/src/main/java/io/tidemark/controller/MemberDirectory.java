@@ -1,4 +1,4 @@
-package io.tidemark.controller.actor;
+package io.tidemark.controller;
 
 import java.util.UUID;
 

@@ -1,0 +1,73 @@
+package io.tidemark.controller;
+
+import io.tidemark.log.LogEvent;
+import io.tidemark.metadata.MetadataChange;
+import io.tidemark.metadata.MetadataRecordCodec;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.MetadataRecord;
+import io.tidemark.protocol.QuorumMessage;
+import io.tidemark.replication.ReplicaEffect;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/**
+ * The surroundings of a {@code ControllerReplicaCore}: clock, disk and notices. No method blocks.
+ */
+public interface ControllerPort {
+
+  /** Messages to other nodes. Each may be lost. */
+  interface Network {
+    void ask(String address, ReplicaEffect.Send send);
+
+    void askVote(
+        String address, QuorumMessage.VoteRequest request, QuorumMessage.Expectation expected);
+
+    void greet(String address, QuorumMessage.HelloRequest hello);
+
+    void begin(String address, QuorumMessage.BeginQuorumEpoch message);
+
+    void end(String address, QuorumMessage.EndQuorumEpoch message);
+
+    void askLogEnd(ControllerEffect.AskLogEnd ask);
+  }
+
+  /** Monotonic time in nanoseconds, not negative. */
+  long now();
+
+  long wallClockMs();
+
+  long random();
+
+  /** Call {@code timePassed} at this time, or earlier. */
+  void wakeAt(long deadline);
+
+  void persist(LogEvent event);
+
+  void recoverLog();
+
+  void answer(ReplicaEffect.ReadAndAnswer read);
+
+  /** Returns the batches if they are in memory. Otherwise null, and {@code wasRead} follows. */
+  ByteBuffer read(long from, long limit, int maxBytes);
+
+  /** The simulator overrides it, to decode each record only once for all nodes. */
+  default MetadataRecord decode(byte[] record) {
+    return MetadataRecordCodec.decode(record);
+  }
+
+  void imageChanged(MetadataChange change, boolean isSnapshot);
+
+  /** The address is null without a leader (−1), or while it is unknown. */
+  void controllerMoved(int leader, String address);
+
+  /** The work on backups runs while this controller is active. */
+  void runBackups(boolean active);
+
+  void askBackups(ControllerRequest.RunBackupTask task, Consumer<ControllerResponse> answer);
+
+  void report(boolean warning, String message);
+
+  /** This member must get no further input. */
+  void stop(String reason);
+}
