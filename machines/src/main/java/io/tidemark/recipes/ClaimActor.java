@@ -3,6 +3,7 @@ package io.tidemark.recipes;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -47,6 +48,9 @@ final class ClaimActor {
   /** The application's callbacks run on it, so that they cannot delay a renewal. */
   private final Executor callbacks;
 
+  /** Reports the end of the claim, also while the application blocks its dispatcher. */
+  private final Executor notices;
+
   private @Nullable Materializer watching;
   private @Nullable Throwable rejection;
 
@@ -57,6 +61,11 @@ final class ClaimActor {
     this.lock = setup.lock();
     this.claim = new LockClaim(setup.acquire(), setup.renewal().toNanos());
     this.callbacks = context.getSystem().executionContext();
+    this.notices =
+        context
+            .getSystem()
+            .dispatchers()
+            .lookup(DispatcherSelector.fromConfig("tidemark.lock-dispatcher"));
   }
 
   static Behavior<Message> create(Setup setup) {
@@ -111,6 +120,9 @@ final class ClaimActor {
 
   private Behavior<Message> after(Runnable input) {
     input.run();
+    if (lock.isAbandoned) {
+      claim.abandoned(lock.now());
+    }
     claim
         .poll(lock.now())
         .ifPresent(
@@ -153,7 +165,7 @@ final class ClaimActor {
             lock.granted.complete(token);
           }
         });
-    callbacks.execute(() -> lock.ended.complete(Done.done()));
+    notices.execute(() -> lock.ended.complete(Done.done()));
     setup
         .machine()
         .ask(new LockMachine.Release(setup.acquire().claim()))

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * One claim to a lock. It waits, holds the lock, and ends; it never holds the lock a second time.
- * It renews itself until it is released. Thread-safe. Its stages complete on a thread of the actor
- * system's default dispatcher.
+ * It renews itself until it is released, or its actor system shuts down. Thread-safe. Its stages
+ * complete on the actor system's default dispatcher, except for {@link #ended}.
  *
  * <p>A holder can pause between {@link #isHeld} and its next step, and lose the lock meanwhile. So
  * send the fencing token with each write, and let the resource reject a token below the highest one
@@ -25,6 +25,9 @@ public final class FencedLock {
   volatile long heldUntil;
   volatile long token;
 
+  /** A wait for the grant has timed out, and the caller has not used the claim since. */
+  volatile boolean isAbandoned;
+
   FencedLock(String name) {
     this.name = name;
   }
@@ -33,9 +36,13 @@ public final class FencedLock {
    * Completes with the fencing token when this claim gets the lock. It waits through outages. It
    * fails with a {@link CancellationException} as its cause if the claim ends first, and with a
    * {@link io.tidemark.machine.MachineException} if the lock rejects the claim.
+   *
+   * <p>The claim ends if this stage, or one that depends on it, is cancelled or times out before
+   * the grant. After a timed {@code get} on this stage itself, you can wait again; a grant that
+   * nobody takes is not renewed.
    */
   public CompletionStage<Long> granted() {
-    return granted.copy();
+    return ClaimStage.of(this, granted.copy());
   }
 
   /**
@@ -44,6 +51,7 @@ public final class FencedLock {
    * @throws IllegalStateException when the lock was never granted to this claim
    */
   public long token() {
+    isAbandoned = false;
     if (token == LockMachine.NO_TOKEN) {
       throw new IllegalStateException(this + " has no token; wait for granted()");
     }
@@ -52,10 +60,14 @@ public final class FencedLock {
 
   /** Returns true if no other claim can hold the lock now. It reads only the local clock. */
   public boolean isHeld() {
+    isAbandoned = false;
     return !releaseWanted.isDone() && now() < heldUntil;
   }
 
-  /** Completes when the claim has ended: it was released, rejected, or not renewed in time. */
+  /**
+   * Completes when the claim has ended: it was released, rejected, or not renewed in time. It
+   * completes on a thread of Tidemark, so that a busy application cannot delay it.
+   */
   public CompletionStage<Done> ended() {
     return ended.copy();
   }

@@ -97,7 +97,7 @@ public final class LeaderElection {
   /** Each claim sends exactly one TERM_ENDED, and the next claim begins only after it. */
   private Behavior<Message> waiting(ActorContext<Message> context) {
     ActorRef<Message> self = context.getSelf();
-    FencedLock lock = locks.acquire(name, timeToLive);
+    FencedLock lock = locks.acquireForOwner(name, timeToLive);
     lock.granted()
         .whenComplete(
             (token, failure) -> {

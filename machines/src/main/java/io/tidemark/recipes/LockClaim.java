@@ -12,12 +12,16 @@ import java.util.Optional;
  * <p>Phases: waiting → held → ended, or waiting → ended.
  *
  * <p>Invariant: before {@link #heldUntil}, the {@link LockMachine} has granted the lock to no other
- * claim. This requires that the speeds of the clocks differ by less than a tenth.
+ * claim. This requires that the speeds of the clocks differ by less than a tenth. Only a forced
+ * release of a longer claim than {@link LockMachine#GRACE} can break it.
  */
 class LockClaim {
   static final long NEVER = Long.MAX_VALUE;
 
   private static final long RETRY_NANOS = 100_000_000;
+
+  /** A live holder learns of a forced release before the lock passes on. */
+  private static final long MAX_RENEW_NANOS = LockMachine.GRACE.toNanos() / 2;
 
   /** The holder stops earlier than the lock's timer fires, by this fraction of the time. */
   private static final int MARGIN = 10;
@@ -68,6 +72,7 @@ class LockClaim {
       phase = Phase.HELD;
       token = replied;
       heldUntil = until;
+      dueAt = Math.min(dueAt, now + MAX_RENEW_NANOS);
     } else if (phase == Phase.HELD || !first.waits()) {
       end();
     }
@@ -91,6 +96,13 @@ class LockClaim {
   void seenFirst() {
     if (phase == Phase.WAITING) {
       dueAt = 0;
+    }
+  }
+
+  /** No caller waits for the grant now. Until the first renewal, one may still take it. */
+  void abandoned(long now) {
+    if (phase == Phase.HELD && now >= dueAt) {
+      end();
     }
   }
 

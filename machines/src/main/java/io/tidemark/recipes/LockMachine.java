@@ -14,14 +14,21 @@ import java.util.stream.Stream;
  * and each renewal restarts that timer. So a dead waiter leaves the queue as a dead holder does.
  *
  * <p>Invariant: a claim that got a token stays first for its time to live, counted from when its
- * command ran, unless it is released. The token is the log offset of the grant, so tokens rise.
+ * command ran, unless it is released or revoked. The token is the log offset of the grant, so
+ * tokens rise.
  */
 final class LockMachine {
   static final long NO_TOKEN = 0;
   static final int MAX_CLAIMS = 1_000;
 
-  record Queue(List<String> claims, long token) {
-    static final Queue FREE = new Queue(List.of(), NO_TOKEN);
+  /** After a forced release, the holder has at most this time to learn of it. */
+  static final Duration GRACE = Duration.ofSeconds(10);
+
+  /**
+   * @param revoked whether the holder may no longer renew
+   */
+  record Queue(List<String> claims, long token, boolean revoked) {
+    static final Queue FREE = new Queue(List.of(), NO_TOKEN, false);
 
     Head head() {
       return new Head(claims.isEmpty() ? "" : claims.get(0), token);
@@ -35,7 +42,9 @@ final class LockMachine {
       if (others.isEmpty()) {
         return FREE;
       }
-      return new Queue(others, others.get(0).equals(head().claim()) ? token : offset);
+      return others.get(0).equals(head().claim())
+          ? new Queue(others, token, revoked)
+          : new Queue(others, offset, false);
     }
   }
 
@@ -51,6 +60,9 @@ final class LockMachine {
 
   record Release(String claim) implements Command<Queue, Boolean> {}
 
+  /** Ends the renewals of the holder, and replies with it. */
+  record Revoke() implements Command<Queue, Head> {}
+
   record GetHead() implements Query<Queue, Head> {}
 
   sealed interface Event {}
@@ -59,11 +71,16 @@ final class LockMachine {
 
   record Left(String claim, long offset) implements Event {}
 
+  record Revoked() implements Event {}
+
   static final MachineType<Event, Queue> TYPE =
       MachineType.<Event, Queue>of("locks", Queue.FREE)
           .onCommand(Acquire.class, LockMachine::acquire)
           .onCommand(Release.class, LockMachine::release)
+          .onCommand(Revoke.class, LockMachine::revoke)
           .onQuery(GetHead.class, (queue, get) -> queue.head())
+          .onEvent(
+              Revoked.class, (queue, revoked) -> new Queue(queue.claims(), queue.token(), true))
           .onEvent(
               Joined.class,
               (queue, joined) ->
@@ -83,7 +100,8 @@ final class LockMachine {
       Queue queue, Acquire acquire, Effects<Event, Queue> effect) {
     String claim = acquire.claim();
     boolean renews = queue.claims().contains(claim);
-    if (!renews && !queue.claims().isEmpty() && !acquire.waits()) {
+    boolean isRevoked = queue.revoked() && queue.head().claim().equals(claim);
+    if (isRevoked || !renews && !queue.claims().isEmpty() && !acquire.waits()) {
       return effect.reply(NO_TOKEN);
     }
     if (!renews && queue.claims().size() == MAX_CLAIMS) {
@@ -95,6 +113,22 @@ final class LockMachine {
         .thenReply(after -> after.tokenOf(claim));
   }
 
+  private static Effect<Event, Queue, Head> revoke(
+      Queue queue, Revoke revoke, Effects<Event, Queue> effect) {
+    if (queue.claims().isEmpty() || queue.revoked()) {
+      return effect.reply(queue.head());
+    }
+    String holder = queue.head().claim();
+    return effect
+        .persist(new Revoked())
+        .startTimer(graceOf(holder), new Release(holder), GRACE)
+        .thenReply(Queue::head);
+  }
+
+  private static String graceOf(String claim) {
+    return "revoked " + claim;
+  }
+
   private static Effect<Event, Queue, Boolean> release(
       Queue queue, Release release, Effects<Event, Queue> effect) {
     if (!queue.claims().contains(release.claim())) {
@@ -103,6 +137,7 @@ final class LockMachine {
     return effect
         .persist(new Left(release.claim(), effect.offset()))
         .cancelTimer(release.claim())
+        .cancelTimer(graceOf(release.claim()))
         .thenReply(after -> true);
   }
 }

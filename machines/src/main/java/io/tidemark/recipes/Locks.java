@@ -2,7 +2,9 @@ package io.tidemark.recipes;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.stream.javadsl.Source;
@@ -39,12 +41,22 @@ public final class Locks implements Extension {
   final Machines machines;
   final Spawner spawner;
   private final MachineSet<LockMachine.Queue> locks;
+  private final OpenClaims callers;
+
+  /** Of elections, jobs and leases. They stop their work first, and Akka stops singletons late. */
+  final OpenClaims owners;
 
   private Locks(ActorSystem<?> system, Machines machines) {
     this.system = system;
     this.machines = machines;
     this.locks = machines.init(LockMachine.TYPE);
-    this.spawner = new Spawner(system, "tidemark-locks-" + UUID.randomUUID());
+    this.spawner =
+        new Spawner(
+            system,
+            "tidemark-locks-" + UUID.randomUUID(),
+            DispatcherSelector.fromConfig("tidemark.control-dispatcher"));
+    this.callers = new OpenClaims(system, CoordinatedShutdown.PhaseServiceStop());
+    this.owners = new OpenClaims(system, CoordinatedShutdown.PhaseClusterExitingDone());
   }
 
   /** The locks of a node. Call it on each node at its start, because the nodes run the locks. */
@@ -63,22 +75,32 @@ public final class Locks implements Extension {
 
   /**
    * Joins the lock's queue, and returns immediately. Wait for {@link FencedLock#granted}, and call
-   * {@link FencedLock#release} in any case.
+   * {@link FencedLock#release} in any case. An orderly stop releases the claim in Akka's phase
+   * {@code service-stop}.
    *
    * @param timeToLive from 100 ms to a day. If the holder dies, others wait this long. If no
    *     renewal succeeds for nine tenths of it, the holder loses the lock
    */
   public FencedLock acquire(String name, Duration timeToLive) {
-    return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true);
+    return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, callers);
   }
 
-  /** Like {@link #acquire}, but returns nothing if another claim has the lock. */
+  /** For an owner that releases the claim itself in an orderly stop. */
+  FencedLock acquireForOwner(String name, Duration timeToLive) {
+    return claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), true, owners);
+  }
+
+  /**
+   * Like {@link #acquire}, but returns nothing if another claim has the lock. The claim ends if you
+   * stop waiting, as with {@link FencedLock#granted}.
+   */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
-    return outcome(claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false));
+    FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
+    return ClaimStage.of(lock, outcome(lock));
   }
 
   static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {
-    return lock.granted()
+    return lock.granted
         .thenApply(token -> Optional.of(lock))
         .exceptionallyCompose(
             failure ->
@@ -97,6 +119,27 @@ public final class Locks implements Extension {
     return locks.refFor(name).watch(new LockMachine.GetHead()).map(Locks::holderOf);
   }
 
+  /**
+   * Takes the lock from its holder, for an operator. The holder learns of it at its next renewal,
+   * within 5 s, and the next waiter then gets the lock. The lock of a silent holder passes on after
+   * at most 10 s. If its time to live is longer, that holder may still take the lock for its own,
+   * and only the fencing token stops it.
+   *
+   * @return the former holder, when it has lost the lock; empty if the lock was free
+   */
+  public CompletionStage<Optional<LockHolder>> forceRelease(String name) {
+    return locks
+        .refFor(name)
+        .ask(new LockMachine.Revoke())
+        .thenApply(Locks::holderOf)
+        .thenCompose(
+            former ->
+                watch(name)
+                    .takeWhile(it -> it.isPresent() && it.equals(former))
+                    .run(system)
+                    .thenApply(done -> former));
+  }
+
   private static Optional<LockHolder> holderOf(LockMachine.Head head) {
     return head.token() == LockMachine.NO_TOKEN
         ? Optional.empty()
@@ -104,12 +147,14 @@ public final class Locks implements Extension {
   }
 
   /** Each claim has a new ID. So a restarted node never takes over the lock of its last process. */
-  FencedLock claim(String name, Duration timeToLive, Duration renewal, boolean waits) {
+  FencedLock claim(
+      String name, Duration timeToLive, Duration renewal, boolean waits, OpenClaims open) {
     check(name, timeToLive);
     MachineRef<LockMachine.Queue> machine = locks.refFor(name);
     String id = system.address() + " " + UUID.randomUUID();
     FencedLock lock = new FencedLock(name);
     var acquire = new LockMachine.Acquire(id, timeToLive.toMillis(), waits);
+    open.add(lock);
     spawner
         .spawn(ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock)))
         .whenComplete(

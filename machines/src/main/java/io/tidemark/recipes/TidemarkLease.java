@@ -58,7 +58,11 @@ public final class TidemarkLease extends Lease {
     }
     FencedLock lock =
         locks.claim(
-            settings.leaseName(), times.getHeartbeatTimeout(), times.getHeartbeatInterval(), false);
+            settings.leaseName(),
+            times.getHeartbeatTimeout(),
+            times.getHeartbeatInterval(),
+            false,
+            locks.owners);
     claim = lock;
     CompletionStage<Boolean> result =
         limited(Locks.outcome(lock).thenApply(Optional::isPresent), "acquire");
@@ -71,7 +75,7 @@ public final class TidemarkLease extends Lease {
             forget(lock);
           }
         });
-    return result;
+    return ClaimStage.of(lock, result);
   }
 
   private synchronized void forget(FencedLock lock) {

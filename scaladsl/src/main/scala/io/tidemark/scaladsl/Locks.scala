@@ -20,6 +20,11 @@ final class Locks private (val asJava: recipes.Locks) {
   def acquire(name: String, timeToLive: FiniteDuration): FencedLock = new FencedLock(asJava.acquire(name, timeToLive))
   def tryAcquire(name: String, timeToLive: FiniteDuration): Future[Option[FencedLock]] =
     asJava.tryAcquire(name, timeToLive).futureOf(_.toScala.map(new FencedLock(_)))
+
+  /** A future cannot be cancelled. This one fails after the time-out, and the claim then ends. */
+  def tryAcquire(name: String, timeToLive: FiniteDuration, timeout: FiniteDuration): Future[Option[FencedLock]] =
+    asJava.tryAcquire(name, timeToLive).toCompletableFuture.orTimeout(timeout.length, timeout.unit).futureOf(_.toScala.map(new FencedLock(_)))
+  def forceRelease(name: String): Future[Option[LockHolder]] = asJava.forceRelease(name).futureOf(_.toScala)
   def holder(name: String): Future[Option[LockHolder]] = asJava.holder(name).futureOf(_.toScala)
   def watch(name: String): Source[Option[LockHolder], NotUsed] = asJava.watch(name).asScala.map(_.toScala)
 }

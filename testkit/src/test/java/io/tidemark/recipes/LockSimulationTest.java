@@ -144,6 +144,10 @@ class LockSimulationTest {
             () -> contender.pause(time.random.nextLong(2 * TIME_TO_LIVE_MS * MS)));
         time.repeat(1_000, () -> true, () -> contender.input(contender::releaseIfHeld));
       }
+      time.repeat(
+          2_000,
+          () -> time.now() < 4_000 * MS,
+          () -> contenders.get(0).call(new LockMachine.Revoke(), former -> {}));
       time.runUntil("the faults end", () -> time.now() > 4_000 * MS);
       cluster.heal();
       for (Contender contender : contenders) {

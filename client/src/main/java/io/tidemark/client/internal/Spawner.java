@@ -21,8 +21,8 @@ import java.util.function.Function;
  */
 public final class Spawner {
   private record Spawn<T>(Behavior<T> behavior, CompletableFuture<ActorRef<T>> started) {
-    void in(ActorContext<?> context) {
-      started.complete(context.spawnAnonymous(behavior));
+    void in(ActorContext<?> context, Props props) {
+      started.complete(context.spawnAnonymous(behavior, props));
     }
   }
 
@@ -32,11 +32,18 @@ public final class Spawner {
   private volatile boolean hasEnded;
 
   public Spawner(ActorSystem<?> system, String name) {
+    this(system, name, Props.empty());
+  }
+
+  /**
+   * @param props of the spawned actors
+   */
+  public Spawner(ActorSystem<?> system, String name, Props props) {
     this.systemName = system.name();
     Behavior<Spawn<?>> behavior =
         Behaviors.receive(
             (context, spawn) -> {
-              spawn.in(context);
+              spawn.in(context, props);
               return Behaviors.same();
             },
             (context, signal) -> {
