@@ -8,7 +8,6 @@ import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replication.CommitRule;
 import io.tidemark.replication.FollowerProgress;
 import io.tidemark.replication.LeaderCore;
-import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect.ProposeIsr;
 import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaSettings;
@@ -20,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 
 /**
  * The commit rule of a partition: a record is committed when all in-sync replicas have it (KIP-497,
@@ -33,7 +33,7 @@ class InSyncReplicas implements CommitRule {
   private final int leaderEpoch;
   private final ReplicaSettings settings;
 
-  private final SlowFollowers slow;
+  private IntPredicate keptOut = replica -> false;
   private PartitionView view;
   private Set<Integer> committed;
 
@@ -53,19 +53,7 @@ class InSyncReplicas implements CommitRule {
   private long retryAt;
 
   InSyncReplicas(int self, PartitionView view, ReplicaSettings settings, long firstRequestId) {
-    this(self, view, settings, firstRequestId, new SlowFollowers(settings));
-  }
-
-  InSyncReplicas(
-      int self,
-      PartitionView view,
-      ReplicaSettings settings,
-      long firstRequestId,
-      SlowFollowers slow) {
-    this.slow = slow;
-
     this.self = self;
-
     this.leaderEpoch = view.state().leaderEpoch();
     this.settings = settings;
     this.requestId = firstRequestId;
@@ -91,6 +79,11 @@ class InSyncReplicas implements CommitRule {
    */
   void peersChanged(PartitionView newer) {
     view = newer;
+  }
+
+  /** These followers do not join, and the high watermark waits for them only as members. */
+  void keepOut(IntPredicate followers) {
+    keptOut = followers;
   }
 
   PartitionView view() {
@@ -177,26 +170,8 @@ class InSyncReplicas implements CommitRule {
   /**
    * The high watermark also waits for followers that are about to join, so that they can reach it.
    */
-  private boolean isAboutToJoin(int replica, FollowerProgress progress, long endOffset, long now) {
-    return keepsFetching(replica, progress, endOffset, now) && !isKeptOut(replica);
-  }
-
-  /** A follower on probation may join at once if the members that keep up are too few. */
-  boolean isKeptOut(int replica) {
-    return slow.isLate(replica) || (slow.isOnProbation(replica) && punctualMembers() >= enough());
-  }
-
-  private int punctualMembers() {
-    int count = 0;
-    for (int member : committed) {
-      count += slow.isLate(member) ? 0 : 1;
-    }
-    return count;
-  }
-
-  /** A slow follower leaves only so many members behind: a majority, and at least min ISR. */
-  int enough() {
-    return Math.max(view.effectiveMinInsync(), view.state().replicationFactor() / 2 + 1);
+  boolean isAboutToJoin(int replica, FollowerProgress progress, long endOffset, long now) {
+    return keepsFetching(replica, progress, endOffset, now) && !keptOut.test(replica);
   }
 
   /** Returns whether the follower is eligible, has caught up, and has not stopped fetching. */
@@ -248,11 +223,10 @@ class InSyncReplicas implements CommitRule {
   void maybeExpand(int replica, LeaderCore leader, Step step) {
     FollowerProgress progress = leader.followers().get(replica);
     boolean joins =
-        proposed == null
-            && step.now() >= retryAt
+        mayPropose(step.now())
             && progress != null
             && !committed.contains(replica)
-            && !isKeptOut(replica)
+            && !keptOut.test(replica)
             && progress.hasFetched()
             && progress.endOffset() >= leader.highWatermark()
             && progress.endOffset() >= joinsFrom(leader)
@@ -275,124 +249,32 @@ class InSyncReplicas implements CommitRule {
 
   /** Removes followers that have not kept up, so that writes can continue without them. */
   void maybeShrink(LeaderCore leader, long endOffset, Step step) {
-    if (proposed != null || step.now() < retryAt) {
-      return;
-    }
-    Set<Integer> kept = new LinkedHashSet<>(committed);
-    kept.removeIf(
+    Set<Integer> lagging = new LinkedHashSet<>(committed);
+    lagging.removeIf(
         replica -> {
           FollowerProgress progress = leader.followers().get(replica);
-          return replica != self
-              && (progress == null || !progress.isCaughtUp(endOffset, step.now(), lagNanos()));
+          return replica == self
+              || (progress != null && progress.isCaughtUp(endOffset, step.now(), lagNanos()));
         });
-    if (kept.size() < committed.size()) {
-      Set<Integer> lagging = new HashSet<>(committed);
-      lagging.removeAll(kept);
-      step.add(
-          new Report(
-              true,
-              "removing brokers %s from the in-sync replicas: they are offline, have restarted or have not kept up for %d ms"
-                  .formatted(lagging, settings.lagTimeMaxMs())));
-      propose(kept, leader, step);
+    if (!lagging.isEmpty() && mayPropose(step.now())) {
+      String reason = "they are offline, have restarted or have not kept up for %d ms";
+      remove(lagging, reason.formatted(settings.lagTimeMaxMs()), leader, step);
     }
   }
 
-  /**
-   * Removes followers that hold up what {@link #enough} replicas already have.
-   *
-   * @return whether the high watermark may wait for other followers now, or others may join
-   */
-  boolean maybeDropSlow(LeaderCore leader, LogWriter writer, Step step) {
-    List<Integer> replicas = view.state().replicas();
-    if (replicas.size() <= enough()) {
-      slow.clear();
-      return false;
-    }
-    long endOffset = writer.log().endOffset();
-    long majorityEnd = majorityEnd(leader.followers(), endOffset);
-    slow.majorityReached(majorityEnd, writer.withInFlight().endOffset(), step.now());
-    boolean changed = false;
-    for (int replica : replicas) {
-      FollowerProgress progress = leader.followers().get(replica);
-      if (progress != null) {
-        boolean holdsUp =
-            majorityEnd > leader.highWatermark()
-                && (isInMaximalIsr(replica)
-                    || isAboutToJoin(replica, progress, endOffset, step.now()));
-        changed |= slow.compare(replica, progress, holdsUp, majorityEnd, step.now());
-      }
-    }
-    int punctual = punctualMembers();
-    if (punctual < committed.size()
-        && punctual >= enough()
-        && proposed == null
-        && step.now() >= retryAt) {
-      dropLate(leader, step);
-    }
-    return changed;
+  boolean mayPropose(long now) {
+    return proposed == null && now >= retryAt;
   }
 
-  private void dropLate(LeaderCore leader, Step step) {
+  /** Proposes the ISR without these members; only if {@link #mayPropose}. */
+  void remove(Collection<Integer> followers, String reason, LeaderCore leader, Step step) {
     Set<Integer> kept = new LinkedHashSet<>(committed);
-    kept.removeIf(slow::isLate);
+    kept.removeAll(followers);
     step.add(
         new Report(
             true,
-            "removing brokers %s from the in-sync replicas: they hold up records that brokers %s have had for over %d ms (slow-follower-time-max); they return when they keep up"
-                .formatted(
-                    committed.stream().filter(slow::isLate).toList(),
-                    kept,
-                    settings.slowFollowerTimeMaxMs())));
+            "removing brokers %s from the in-sync replicas: %s".formatted(followers, reason)));
     propose(kept, leader, step);
-  }
-
-  /**
-   * Removes followers that do not answer a {@link LeadershipCheck}, if enough others have answered.
-   * Without a write, reads would wait for them for the whole lag time.
-   */
-  void maybeDropSilent(Collection<Integer> silent, LeaderCore leader, Step step) {
-    Set<Integer> kept = new LinkedHashSet<>(committed);
-    if (kept.removeAll(silent)
-        && kept.size() >= enough()
-        && proposed == null
-        && step.now() >= retryAt) {
-      silent.forEach(replica -> slow.wasSilent(replica, step.now()));
-      step.add(
-          new Report(
-              true,
-              "removing brokers %s from the in-sync replicas: they do not answer, and hold up reads of the latest offset"
-                  .formatted(silent)));
-      propose(kept, leader, step);
-    }
-  }
-
-  /** The highest offset that this leader and enough followers have; −1 for none. */
-  private long majorityEnd(Map<Integer, FollowerProgress> followers, long endOffset) {
-    long highest = -1;
-    for (int replica : view.state().replicas()) {
-      long candidate = Math.min(endOffset, usableEnd(replica, followers));
-      int holders = 1;
-      for (int other : view.state().replicas()) {
-        holders += usableEnd(other, followers) >= candidate ? 1 : 0;
-      }
-      highest = holders >= enough() ? Math.max(highest, candidate) : highest;
-    }
-    return highest;
-  }
-
-  /** The end offset of a follower that is in the ISR or could join it; otherwise −1. */
-  private long usableEnd(int replica, Map<Integer, FollowerProgress> followers) {
-    FollowerProgress progress = followers.get(replica);
-    return progress != null && isEligible(replica, progress) ? progress.endOffset() : -1;
-  }
-
-  /** The offset that all in-sync followers have reached; −1 without any. */
-  long followersEnd(Map<Integer, FollowerProgress> followers) {
-    long lowest = Long.MAX_VALUE;
-    for (int member : committed) {
-      lowest = member == self ? lowest : Math.min(lowest, usableEnd(member, followers));
-    }
-    return lowest == Long.MAX_VALUE ? -1 : lowest;
   }
 
   /**
@@ -401,10 +283,7 @@ class InSyncReplicas implements CommitRule {
    * (KIP-704).
    */
   void maybeRecover(LeaderCore leader, Step step) {
-    if (view.state().recovering()
-        && leader.isStarted()
-        && proposed == null
-        && step.now() >= retryAt) {
+    if (view.state().recovering() && leader.isStarted() && mayPropose(step.now())) {
       propose(committed, leader, step);
     }
   }
@@ -493,7 +372,7 @@ class InSyncReplicas implements CommitRule {
   }
 
   long nextDeadline() {
-    return Math.min(slow.nextDeadline(), proposed == null ? Long.MAX_VALUE : retryAt);
+    return proposed == null ? Long.MAX_VALUE : retryAt;
   }
 
   private long lagNanos() {

@@ -29,6 +29,7 @@ final class LeadershipCheck {
 
   private final LeaderCore leader;
   private final InSyncReplicas isr;
+  private final SlowFollowers slow;
   private final ReplicaSettings settings;
   private final List<Waiting> waiting = new ArrayList<>();
 
@@ -50,9 +51,14 @@ final class LeadershipCheck {
    * @param firstRequestId higher than all earlier request IDs of this replica
    */
   LeadershipCheck(
-      LeaderCore leader, InSyncReplicas isr, ReplicaSettings settings, long firstRequestId) {
+      LeaderCore leader,
+      InSyncReplicas isr,
+      SlowFollowers slow,
+      ReplicaSettings settings,
+      long firstRequestId) {
     this.leader = leader;
     this.isr = isr;
+    this.slow = slow;
     this.settings = settings;
     this.requestId = firstRequestId;
   }
@@ -134,7 +140,7 @@ final class LeadershipCheck {
       // After a pause of this leader, the answers may still wait in its mailbox.
       boolean wasPaused = step.now() - askAgainAt >= limit;
       if (step.now() - beganAt >= limit && !wasPaused) {
-        isr.maybeDropSilent(questions.values(), leader, step);
+        slow.maybeRemoveSilent(questions.values(), leader, step);
       }
       ask(step);
     }

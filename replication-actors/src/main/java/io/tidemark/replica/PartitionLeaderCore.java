@@ -42,6 +42,7 @@ final class PartitionLeaderCore implements Role.Active {
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private final InSyncReplicas isr;
+  private final SlowFollowers slow;
   private final LeaderCore leader;
   private final LogStart logStart;
   private final ParkedFollowers parked;
@@ -62,12 +63,19 @@ final class PartitionLeaderCore implements Role.Active {
   private boolean diskReported;
 
   PartitionLeaderCore(
-      int self, InSyncReplicas isr, ReplicaSettings settings, LogWriter writer, LeaderStart from) {
+      InSyncReplicas isr,
+      SlowFollowers slow,
+      ReplicaSettings settings,
+      LogWriter writer,
+      LeaderStart from) {
 
     this.settings = settings;
     this.writer = writer;
     this.isr = isr;
+    this.slow = slow;
+    isr.keepOut(slow::keepsOut);
     PartitionView view = isr.view();
+    int self = view.state().leader();
     int epoch = view.state().leaderEpoch();
     this.leader =
         new LeaderCore(
@@ -84,7 +92,7 @@ final class PartitionLeaderCore implements Role.Active {
     this.ownDisk =
         new LeaderDiskLag(writer, settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS);
     this.hold = new HighWatermarkHold(leader, writer);
-    this.leadership = new LeadershipCheck(leader, isr, settings, isr.nextRequestId());
+    this.leadership = new LeadershipCheck(leader, isr, slow, settings, isr.nextRequestId());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
         leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));
@@ -309,13 +317,13 @@ final class PartitionLeaderCore implements Role.Active {
 
   /** Acts when one replica, a follower or this leader, holds up what the others already have. */
   private void compareDisks(Step step) {
-    if (isr.maybeDropSlow(leader, writer, step)) {
+    if (slow.maybeRemoveLate(leader, writer, step)) {
       leader.advance(step);
       expand(step);
       pendingProduces.advanced(step);
     }
     reportDiskAt = Long.MAX_VALUE;
-    if (ownDisk.lags(isr.followersEnd(leader.followers()), step.now()) && !diskReported) {
+    if (ownDisk.lags(slow.slowestEnd(leader), step.now()) && !diskReported) {
       long due = ownDisk.slowSince() + settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
       if (step.now() >= due) {
         diskReported = true;
@@ -390,6 +398,7 @@ final class PartitionLeaderCore implements Role.Active {
     long silence = isr.nextSilence(leader.followers(), writer.log().endOffset(), now);
     long lag =
         Math.min(parked.allAreAtTheEnd() ? Long.MAX_VALUE : nextLagCheck, parked.nextDeadline());
+    lag = Math.min(lag, slow.nextDeadline());
     lag = uploads == null ? lag : Math.min(lag, uploads.nextDeadline());
     return Math.min(
         Math.min(

@@ -289,10 +289,11 @@ public class ReplicaCore {
     highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
     PartitionState state = view.state();
     if (state.leader() == self) {
+      InSyncReplicas isr = inSyncReplicas(view, nextRequestId);
       PartitionLeaderCore leading =
           new PartitionLeaderCore(
-              self,
-              inSyncReplicas(view, nextRequestId),
+              isr,
+              slowFollowers(isr),
               settings,
               writer,
               new LeaderStart(highWatermark, throttle.toFollowers(), archive, step.now()));
@@ -329,6 +330,10 @@ public class ReplicaCore {
   /** The commit rule that this replica uses as a leader. */
   InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
     return new InSyncReplicas(self, led, settings, firstRequestId);
+  }
+
+  SlowFollowers slowFollowers(InSyncReplicas isr) {
+    return new SlowFollowers(isr, settings);
   }
 
   private static void report(String message, Step step) {

@@ -1,15 +1,20 @@
 package io.tidemark.replica;
 
 import io.tidemark.replication.FollowerProgress;
+import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.PauseAwareTimer;
 import io.tidemark.replication.ReplicaSettings;
+import io.tidemark.replication.Step;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the followers that are much slower than a majority of the replicas. A follower is
- * <i>late</i> while it has lacked records of the majority for too long. It is then <i>on
- * probation</i> until it has not been late for a pause.
+ * Removes the followers from the ISR that are much slower than a majority of the replicas. A
+ * follower is <i>late</i> while it has lacked records of the majority for too long. It is then
+ * <i>on probation</i> until it has not been late for a pause.
  *
  * <p>Three rules keep the ISR from flapping. The limit grows with the time that the majority itself
  * needs, as under full load. The leader's own pauses do not count. And the pause grows when a
@@ -56,6 +61,7 @@ class SlowFollowers {
   }
 
   private final Map<Integer, Follower> followers = new HashMap<>();
+  private final InSyncReplicas isr;
   private final long leastNanos;
   private final long mostNanos;
   private final long firstFetchNanos;
@@ -70,7 +76,8 @@ class SlowFollowers {
   /** The longest recent time that two writes in a row have needed. One outage does not count. */
   private long usualNanos;
 
-  SlowFollowers(ReplicaSettings settings) {
+  SlowFollowers(InSyncReplicas isr, ReplicaSettings settings) {
+    this.isr = isr;
     // With a minimum size, the leader itself holds back a follower's fetch.
     long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
     leastNanos = (settings.slowFollowerTimeMaxMs() + heldBackMs) * ReplicaSettings.NANOS_PER_MS;
@@ -79,12 +86,114 @@ class SlowFollowers {
     firstPauseNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * leastNanos);
   }
 
+  /** A slow follower leaves only so many members behind: a majority, and at least min ISR. */
+  int enough() {
+    return Math.max(
+        isr.view().effectiveMinInsync(), isr.view().state().replicationFactor() / 2 + 1);
+  }
+
+  /** A follower on probation may join at once if the members that keep up are too few. */
+  boolean keepsOut(int replica) {
+    return isLate(replica) || (isOnProbation(replica) && punctualMembers() >= enough());
+  }
+
+  private int punctualMembers() {
+    int count = 0;
+    for (int member : isr.view().state().isr()) {
+      count += isLate(member) ? 0 : 1;
+    }
+    return count;
+  }
+
+  /**
+   * Removes followers that hold up what {@link #enough} replicas already have.
+   *
+   * @return whether the high watermark may wait for other followers now, or others may join
+   */
+  boolean maybeRemoveLate(LeaderCore leader, LogWriter writer, Step step) {
+    List<Integer> replicas = isr.view().state().replicas();
+    if (replicas.size() <= enough()) {
+      followers.clear();
+      timedOffset = NOTHING;
+      return false;
+    }
+    long endOffset = writer.log().endOffset();
+    long majorityEnd = majorityEnd(leader, endOffset);
+    majorityReached(majorityEnd, writer.withInFlight().endOffset(), step.now());
+    boolean changed = false;
+    for (int replica : replicas) {
+      FollowerProgress progress = leader.followers().get(replica);
+      if (progress != null) {
+        boolean holdsUp =
+            majorityEnd > leader.highWatermark()
+                && (isr.isInMaximalIsr(replica)
+                    || isr.isAboutToJoin(replica, progress, endOffset, step.now()));
+        changed |= compare(replica, progress, holdsUp, majorityEnd, step.now());
+      }
+    }
+    if (maySpare(isr.size() - punctualMembers(), step)) {
+      isr.remove(
+          isr.view().state().isr().stream().filter(this::isLate).toList(),
+          "for %d ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
+              .formatted(leastNanos / ReplicaSettings.NANOS_PER_MS),
+          leader,
+          step);
+    }
+    return changed;
+  }
+
+  /**
+   * Removes followers that do not confirm the leadership, if enough others have. Without a write,
+   * reads would wait for them for the whole lag time.
+   */
+  void maybeRemoveSilent(Collection<Integer> silent, LeaderCore leader, Step step) {
+    List<Integer> members = silent.stream().filter(isr::contains).toList();
+    if (maySpare(members.size(), step)) {
+      silent.forEach(replica -> wasSilent(replica, step.now()));
+      isr.remove(
+          members, "they do not answer, and hold up reads of the latest offset", leader, step);
+    }
+  }
+
+  private boolean maySpare(int members, Step step) {
+    return members > 0 && isr.size() - members >= enough() && isr.mayPropose(step.now());
+  }
+
+  /** The highest offset that this leader and enough followers have; −1 for none. */
+  private long majorityEnd(LeaderCore leader, long endOffset) {
+    long highest = -1;
+    for (int replica : isr.view().state().replicas()) {
+      long candidate = Math.min(endOffset, usableEnd(replica, leader));
+      int holders = 1;
+      for (int other : isr.view().state().replicas()) {
+        holders += usableEnd(other, leader) >= candidate ? 1 : 0;
+      }
+      highest = holders >= enough() ? Math.max(highest, candidate) : highest;
+    }
+    return highest;
+  }
+
+  /** The offset that all in-sync followers have reached; −1 without any. */
+  long slowestEnd(LeaderCore leader) {
+    long lowest = Long.MAX_VALUE;
+    for (int member : isr.view().state().isr()) {
+      lowest = member == leader.self() ? lowest : Math.min(lowest, usableEnd(member, leader));
+    }
+    return lowest == Long.MAX_VALUE ? -1 : lowest;
+  }
+
+  /** The end offset of a follower that is in the ISR or could join it; otherwise −1. */
+  private long usableEnd(int replica, LeaderCore leader) {
+    FollowerProgress progress = leader.followers().get(replica);
+    return progress != null && isr.isEligible(replica, progress) ? progress.endOffset() : -1;
+  }
+
   /**
    * Times how long records take to reach a majority.
    *
    * @param endOffset the leader's, with the append in flight
    */
-  void majorityReached(long majorityEnd, long endOffset, long now) {
+  private void majorityReached(long majorityEnd, long endOffset, long now) {
     if (timedOffset != NOTHING && majorityEnd >= timedOffset) {
       long took = Math.max(0, now - timedSince);
       usualNanos = Math.max(Math.min(took, lastNanos), usualNanos - usualNanos / DECAY);
@@ -108,7 +217,7 @@ class SlowFollowers {
    * @param holdsUp whether the high watermark waits for this follower now
    * @return whether the follower has become late, or has ceased to be late or on probation
    */
-  boolean compare(
+  private boolean compare(
       int replica, FollowerProgress progress, boolean holdsUp, long majorityEnd, long now) {
     Follower it = followers.get(replica);
     if (it == null || it.brokerEpoch != progress.brokerEpoch()) {
@@ -157,7 +266,7 @@ class SlowFollowers {
   }
 
   /** Begins a probation for a follower that has held up something else than a write. */
-  void wasSilent(int replica, long now) {
+  private void wasSilent(int replica, long now) {
     Follower it = followers.get(replica);
     if (it != null && !it.onProbation) {
       beginProbation(it, now);
@@ -169,13 +278,7 @@ class SlowFollowers {
     return LONGEST_PAUSES * firstPauseNanos;
   }
 
-  /** Forgets all followers, because none of them can be spared. */
-  void clear() {
-    followers.clear();
-    timedOffset = NOTHING;
-  }
-
-  boolean isLate(int replica) {
+  private boolean isLate(int replica) {
     Follower it = followers.get(replica);
     return it != null && it.late;
   }

@@ -25,23 +25,23 @@ public final class SimSlowFollowers {
       Throttle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
-      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, firstRequestId, slow(mistake, settings)) {
-          @Override
-          int enough() {
-            return switch (mistake) {
-              case KEPT -> led.state().replicas().size();
-              case BELOW_MIN_ISR -> 2;
-              default -> super.enough();
-            };
-          }
-        };
+      SlowFollowers slowFollowers(InSyncReplicas isr) {
+        return slow(mistake, isr, settings);
       }
     };
   }
 
-  private static SlowFollowers slow(Mistake mistake, ReplicaSettings settings) {
-    return new SlowFollowers(settings) {
+  private static SlowFollowers slow(Mistake mistake, InSyncReplicas isr, ReplicaSettings settings) {
+    return new SlowFollowers(isr, settings) {
+      @Override
+      int enough() {
+        return switch (mistake) {
+          case KEPT -> isr.view().state().replicas().size();
+          case BELOW_MIN_ISR -> 2;
+          default -> super.enough();
+        };
+      }
+
       @Override
       boolean isOnProbation(int replica) {
         return mistake != Mistake.NO_PROBATION && super.isOnProbation(replica);
