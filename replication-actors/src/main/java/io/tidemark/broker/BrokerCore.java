@@ -17,6 +17,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
+import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.version.NeededLevel;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
@@ -113,32 +114,16 @@ public class BrokerCore {
       requested(asked, now, out);
     } else if (input instanceof BrokerInput.TopicRequested topicRequest) {
       autoCreateTopic(topicRequest.topic(), now, out);
-    } else if (input instanceof BrokerInput.ViewTaken taken) {
-      views.confirmed(taken.partition(), taken.view());
-      sendViews(now, out);
-    } else if (input instanceof BrokerInput.ReplicaFailed failure) {
-      replicaFailed(failure, now, out);
-    } else if (input instanceof BrokerInput.ReplicaRecovered recovered) {
-      replicaRecovered(recovered.partition(), now, out);
-    } else if (input instanceof BrokerInput.DamageFound found) {
-      damageFound(found, now, out);
     } else if (input instanceof BrokerInput.LogQuarantined done) {
       logQuarantined(done.partition(), now, out);
     } else if (input instanceof BrokerInput.DiskChecked checked) {
       diskChecked(checked, now, out);
-    } else if (input instanceof BrokerInput.DiskIsSlow) {
-      disk.isSlow(now);
     } else if (input instanceof BrokerInput.Mended mended) {
       mended(mended, now, out);
     } else if (input instanceof BrokerInput.RangeFetched answer) {
       repairs.fetched(answer, image, now, out);
     } else if (input instanceof BrokerInput.RangeRequested request) {
       LogRepairs.supply(request, image, out);
-    } else if (input instanceof BrokerInput.ReplicaRemoved removed) {
-      if (views.stopped(removed.partition())) {
-        repairs.removed(removed.partition(), out);
-        out.add(new BrokerEffect.EraseLog(removed.partition()));
-      }
     } else if (input instanceof BrokerInput.ReplicaErased erased) {
       erased(erased.partition(), out);
     } else if (input instanceof BrokerInput.PeerDied died) {
@@ -153,6 +138,31 @@ public class BrokerCore {
       timePassed(now, out);
     } else {
       throw new IllegalArgumentException("unknown input " + input);
+    }
+    return out;
+  }
+
+  /** Like {@link #on}, for a notice from a replica of this broker. */
+  public List<BrokerEffect> noticed(ReplicaNotice notice, long now) {
+    List<BrokerEffect> out = new ArrayList<>();
+    if (notice instanceof ReplicaNotice.ViewTaken taken) {
+      views.confirmed(taken.partition(), taken.view());
+      sendViews(now, out);
+    } else if (notice instanceof ReplicaNotice.ReplicaFailed failure) {
+      replicaFailed(failure, now, out);
+    } else if (notice instanceof ReplicaNotice.ReplicaRecovered recovered) {
+      replicaRecovered(recovered.partition(), now, out);
+    } else if (notice instanceof ReplicaNotice.DamageFound found) {
+      damageFound(found, now, out);
+    } else if (notice instanceof ReplicaNotice.DiskIsSlow) {
+      disk.isSlow(now);
+    } else if (notice instanceof ReplicaNotice.ReplicaRemoved removed) {
+      if (views.stopped(removed.partition())) {
+        repairs.removed(removed.partition(), out);
+        out.add(new BrokerEffect.EraseLog(removed.partition()));
+      }
+    } else {
+      throw new IllegalArgumentException("unknown notice " + notice);
     }
     return out;
   }
@@ -307,7 +317,8 @@ public class BrokerCore {
     link.ask(ControllerLink.NO_TOKEN, new BrokerDied(broker, incarnation), now, out);
   }
 
-  private void replicaFailed(BrokerInput.ReplicaFailed failure, long now, List<BrokerEffect> out) {
+  private void replicaFailed(
+      ReplicaNotice.ReplicaFailed failure, long now, List<BrokerEffect> out) {
     PartitionId partition = failure.partition();
     if (failure.damaged()) {
       repairs.failed(partition);
@@ -339,7 +350,7 @@ public class BrokerCore {
     }
   }
 
-  private void damageFound(BrokerInput.DamageFound found, long now, List<BrokerEffect> out) {
+  private void damageFound(ReplicaNotice.DamageFound found, long now, List<BrokerEffect> out) {
     PartitionId partition = found.partition();
     if (repairs.found(partition)) {
       logs.changed();

@@ -25,7 +25,7 @@ public sealed interface BrokerEffect {
   /** Gives a replica its metadata, and starts the replica if necessary. */
   record TakeView(PartitionView view) implements BrokerEffect {}
 
-  /** Stops a replica for ever. Repeated until {@code BrokerInput.ReplicaRemoved} confirms it. */
+  /** Stops a replica for ever. Repeated until {@code ReplicaNotice.ReplicaRemoved} confirms it. */
   record Remove(PartitionId partition) implements BrokerEffect {}
 
   /** Deletes a removed replica's log. Repeated until {@code BrokerInput.ReplicaErased}. */

@@ -7,7 +7,6 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.replica.PartitionView;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -44,21 +43,6 @@ public sealed interface BrokerInput {
   /** A client has asked for a topic; {@code BrokerCore.describe} returns the answer. */
   record TopicRequested(String topic) implements BrokerInput {}
 
-  /** The replica runs and has applied this metadata. */
-  record ViewTaken(PartitionId partition, PartitionView view) implements BrokerInput {}
-
-  /**
-   * The replica has stopped because its log failed.
-   *
-   * @param ledEpoch the epoch in which it was the leader; −1 for none
-   * @param damaged whether the log has lost records
-   */
-  record ReplicaFailed(PartitionId partition, int ledEpoch, String reason, boolean damaged)
-      implements BrokerInput {}
-
-  /** The replica runs, but a record in its log is unreadable. */
-  record DamageFound(PartitionId partition, String reason) implements BrokerInput {}
-
   /** The result of a {@link BrokerEffect.MendLog}. */
   record Mended(PartitionId partition, MendProgress progress) implements BrokerInput {}
 
@@ -86,15 +70,6 @@ public sealed interface BrokerInput {
    * @param full whether the node rejects records
    */
   record DiskChecked(long busyNanos, boolean full, long freeBytes) implements BrokerInput {}
-
-  /** A leader has found this disk much slower than those of its followers. */
-  record DiskIsSlow() implements BrokerInput {}
-
-  /** The replica has started and recovered its log. */
-  record ReplicaRecovered(PartitionId partition) implements BrokerInput {}
-
-  /** The replica has stopped after a {@link BrokerEffect.Remove}. */
-  record ReplicaRemoved(PartitionId partition) implements BrokerInput {}
 
   /** The replica's log is deleted. */
   record ReplicaErased(PartitionId partition) implements BrokerInput {}

@@ -457,6 +457,12 @@ public class ReplicaCore {
     return !disk.nearlyFull() || (view != null && view.topic().internal() && disk.freeBytes() > 0);
   }
 
+  /** The notice for the broker when this replica has failed. */
+  public ReplicaNotice failure(String reason, boolean damaged) {
+    int ledEpoch = leaderId() == self ? leaderEpoch() : -1;
+    return new ReplicaNotice.ReplicaFailed(partition, ledEpoch, reason, damaged);
+  }
+
   public boolean isLeader() {
     return role instanceof PartitionLeaderCore leading && leading.leader().isStarted();
   }

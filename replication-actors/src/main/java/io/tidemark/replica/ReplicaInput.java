@@ -9,6 +9,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.log.compaction.CleanerProgress;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.replication.ReplicaEffect;
@@ -136,7 +137,12 @@ public sealed interface ReplicaInput {
    * @param state the partition's new state; null on an error
    */
   record IsrAnswered(long requestId, ErrorCode error, PartitionState state)
-      implements ReplicaInput {}
+      implements ReplicaInput {
+    public static IsrAnswered of(long requestId, ControllerResponse response) {
+      var state = response instanceof ControllerResponse.PartitionAltered it ? it.state() : null;
+      return new IsrAnswered(requestId, response.error(), state);
+    }
+  }
 
   /** The time of {@code ReplicaCore.nextDeadline} has come. */
   record TimePassed() implements ReplicaInput {}

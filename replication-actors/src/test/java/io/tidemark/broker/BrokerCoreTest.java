@@ -17,6 +17,7 @@ import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.version.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,8 +59,8 @@ class BrokerCoreTest {
         new BrokerInput.ControllerAnswered(
             ask.requestId(), new BrokerRegistered(ErrorCode.NONE, 0)));
     assertEquals(List.of(BAD, GOOD), views());
-    give(new BrokerInput.ReplicaRecovered(BAD));
-    give(new BrokerInput.ReplicaRecovered(GOOD));
+    give(new ReplicaNotice.ReplicaRecovered(BAD));
+    give(new ReplicaNotice.ReplicaRecovered(GOOD));
     confirmViews();
     effects.clear();
   }
@@ -85,6 +86,10 @@ class BrokerCoreTest {
     effects.addAll(core.on(input, now));
   }
 
+  private void give(ReplicaNotice notice) {
+    effects.addAll(core.noticed(notice, now));
+  }
+
   /** Every tick until then. */
   private void passTo(long ms) {
     for (; now < ms * MS; now += BrokerCore.TICK_NANOS) {
@@ -106,7 +111,7 @@ class BrokerCoreTest {
   @Test
   void a_failed_log_is_retried_as_soon_as_a_full_disk_has_more_space() {
     give(new BrokerInput.DiskChecked(0, true, 0));
-    give(new BrokerInput.ReplicaFailed(BAD, -1, "No space left on device", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, -1, "No space left on device", false));
     passTo(100);
     assertEquals(List.of(), views());
 
@@ -138,7 +143,7 @@ class BrokerCoreTest {
   private void confirmViews() {
     for (BrokerEffect effect : List.copyOf(effects)) {
       if (effect instanceof BrokerEffect.TakeView take) {
-        give(new BrokerInput.ViewTaken(take.view().partition(), take.view()));
+        give(new ReplicaNotice.ViewTaken(take.view().partition(), take.view()));
       }
     }
   }
@@ -154,7 +159,7 @@ class BrokerCoreTest {
 
   @Test
   void s38_one_failed_log_is_reported_at_once_and_the_broker_keeps_its_incarnation() {
-    give(new BrokerInput.ReplicaFailed(BAD, 1, "a bit flipped", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a bit flipped", false));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
@@ -168,7 +173,7 @@ class BrokerCoreTest {
 
   @Test
   void a_leader_whose_log_failed_never_leads_that_epoch_again() {
-    give(new BrokerInput.ReplicaFailed(BAD, 1, "a write failed", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a write failed", false));
 
     passTo(10_000);
     assertEquals(List.of(), views());
@@ -179,7 +184,7 @@ class BrokerCoreTest {
 
   @Test
   void a_log_that_never_recovers_is_retried_with_backoff_and_reported_once() {
-    give(new BrokerInput.ReplicaFailed(BAD, 1, "a bit flipped", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "a bit flipped", false));
     apply(led(BAD, 2, List.of(SELF)));
     int tries = 0;
     while (now < 600_000 * MS) {
@@ -188,7 +193,7 @@ class BrokerCoreTest {
         confirmViews();
         effects.removeIf(BrokerEffect.TakeView.class::isInstance);
         tries++;
-        give(new BrokerInput.ReplicaFailed(BAD, -1, "a bit flipped", false));
+        give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", false));
       }
     }
 
@@ -202,7 +207,7 @@ class BrokerCoreTest {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
-    give(new BrokerInput.ReplicaRemoved(BAD));
+    give(new ReplicaNotice.ReplicaRemoved(BAD));
 
     apply(led(BAD, 3, List.of()));
     passTo(3_000);
@@ -218,11 +223,11 @@ class BrokerCoreTest {
   void a_damaged_log_that_is_not_wanted_any_more_is_deleted() {
     PartitionState elsewhere =
         new PartitionState(List.of(4), List.of(4), List.of(), 4, 2, 2, false);
-    give(new BrokerInput.ReplicaFailed(BAD, -1, "a bit flipped", true));
+    give(new ReplicaNotice.ReplicaFailed(BAD, -1, "a bit flipped", true));
     apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
     assertTrue(effects.contains(new BrokerEffect.Remove(BAD)));
 
-    give(new BrokerInput.ReplicaRemoved(BAD));
+    give(new ReplicaNotice.ReplicaRemoved(BAD));
     assertTrue(effects.contains(new BrokerEffect.EraseLog(BAD)));
     give(new BrokerInput.ReplicaErased(BAD));
 
@@ -252,7 +257,7 @@ class BrokerCoreTest {
                 List.of(SELF), List.of(), List.of(), PartitionState.NO_LEADER, 2, 2, false)));
     effects.clear();
 
-    give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
@@ -269,8 +274,8 @@ class BrokerCoreTest {
             BAD, new PartitionState(both, both, List.of(), SELF, 2, 2, false)));
     effects.clear();
 
-    give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
-    give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
 
     assertEquals(
         List.of(new ReportReplicas(SELF, 0, List.of(BAD), List.of(), List.of())),
@@ -287,7 +292,7 @@ class BrokerCoreTest {
                 both, List.of(4), List.of(), 4, 3, 3, false, List.of(), List.of(), List.of(SELF))));
     cannotBeMended();
     give(new BrokerInput.TimePassed());
-    give(new BrokerInput.DamageFound(BAD, "a bit flipped"));
+    give(new ReplicaNotice.DamageFound(BAD, "a bit flipped"));
     give(new BrokerInput.LogQuarantined(BAD));
 
     List<BrokerEffect> repair =
@@ -315,7 +320,7 @@ class BrokerCoreTest {
     MetadataImage older = image;
     apply(led(BAD, 3, List.of()));
 
-    give(new BrokerInput.ReplicaFailed(BAD, 3, "a bit flipped", true));
+    give(new ReplicaNotice.ReplicaFailed(BAD, 3, "a bit flipped", true));
     cannotBeMended();
     give(new BrokerInput.MetadataChanged(older));
     passTo(10_000);
@@ -328,10 +333,10 @@ class BrokerCoreTest {
 
   @Test
   void a_replica_is_reported_online_until_the_metadata_says_so() {
-    give(new BrokerInput.ReplicaFailed(BAD, 1, "disk full", false));
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
     apply(led(BAD, 2, List.of(SELF)));
     passTo(1_100);
-    give(new BrokerInput.ReplicaRecovered(BAD));
+    give(new ReplicaNotice.ReplicaRecovered(BAD));
     effects.clear();
 
     passTo(3_500);

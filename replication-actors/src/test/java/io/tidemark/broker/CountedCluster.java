@@ -21,6 +21,7 @@ import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
@@ -223,7 +224,15 @@ final class CountedCluster {
     }
 
     void give(BrokerInput input) {
-      for (BrokerEffect effect : up ? core.on(input, now) : List.<BrokerEffect>of()) {
+      perform(up ? core.on(input, now) : List.of());
+    }
+
+    void give(ReplicaNotice notice) {
+      perform(up ? core.noticed(notice, now) : List.of());
+    }
+
+    private void perform(List<BrokerEffect> effects) {
+      for (BrokerEffect effect : effects) {
         if (effect instanceof BrokerEffect.AskController ask) {
           ask(ask.request(), it -> give(new BrokerInput.ControllerAnswered(ask.requestId(), it)));
         } else if (effect instanceof BrokerEffect.Answer answer) {
@@ -237,7 +246,7 @@ final class CountedCluster {
     private void take(PartitionView view) {
       Replica replica = replicas.computeIfAbsent(view.partition(), it -> new Replica(this, it));
       replica.step(new ReplicaInput.ViewChanged(view));
-      give(new BrokerInput.ViewTaken(view.partition(), view));
+      give(new ReplicaNotice.ViewTaken(view.partition(), view));
     }
 
     void asked(ReplicaRequest<?> request, Consumer<ReplicaResponse> answer) {
@@ -280,7 +289,7 @@ final class CountedCluster {
       LogState log = node.logs.computeIfAbsent(partition, it -> LogState.EMPTY);
       node.useDisk(
           () -> {
-            node.give(new BrokerInput.ReplicaRecovered(partition));
+            node.give(new ReplicaNotice.ReplicaRecovered(partition));
             step(new ReplicaInput.LogRecovered(log));
           });
     }

@@ -28,7 +28,6 @@ import io.tidemark.replica.PartitionView.Peer;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.LogAccess;
 import io.tidemark.replica.actor.PartitionReplica;
-import io.tidemark.replica.actor.ReplicaNotice;
 import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
 import io.tidemark.replication.ReplicaSettings;

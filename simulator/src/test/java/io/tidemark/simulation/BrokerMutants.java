@@ -8,6 +8,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.PartitionView;
+import io.tidemark.replica.ReplicaNotice;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -51,12 +52,17 @@ final class BrokerMutants {
         private final Set<PartitionId> failed = new HashSet<>();
 
         @Override
-        public List<BrokerEffect> on(BrokerInput input, long now) {
-          if (input instanceof BrokerInput.ReplicaFailed failure) {
+        public List<BrokerEffect> noticed(ReplicaNotice input, long now) {
+          if (input instanceof ReplicaNotice.ReplicaFailed failure) {
             failed.add(failure.partition());
-          } else if (input instanceof BrokerInput.ReplicaRecovered recovered) {
+          } else if (input instanceof ReplicaNotice.ReplicaRecovered recovered) {
             failed.remove(recovered.partition());
           }
+          return super.noticed(input, now);
+        }
+
+        @Override
+        public List<BrokerEffect> on(BrokerInput input, long now) {
           boolean isSilent = input instanceof BrokerInput.TimePassed && !failed.isEmpty();
           return isSilent ? List.of() : super.on(input, now);
         }
@@ -73,6 +79,11 @@ final class BrokerMutants {
         public List<BrokerEffect> on(BrokerInput input, long now) {
           return super.on(input, now).stream().filter(it -> !isReport(it)).toList();
         }
+
+        @Override
+        public List<BrokerEffect> noticed(ReplicaNotice notice, long now) {
+          return super.noticed(notice, now).stream().filter(it -> !isReport(it)).toList();
+        }
       };
     }
 
@@ -88,9 +99,9 @@ final class BrokerMutants {
     BrokerCore broker(BrokerCore.Setup setup) {
       return new BrokerCore(setup) {
         @Override
-        public List<BrokerEffect> on(BrokerInput input, long now) {
-          List<BrokerEffect> effects = super.on(input, now);
-          if (input instanceof BrokerInput.ReplicaFailed failure && failure.damaged()) {
+        public List<BrokerEffect> noticed(ReplicaNotice input, long now) {
+          List<BrokerEffect> effects = super.noticed(input, now);
+          if (input instanceof ReplicaNotice.ReplicaFailed failure && failure.damaged()) {
             effects.add(new BrokerEffect.QuarantineLog(failure.partition()));
           }
           return effects;

@@ -16,9 +16,9 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.replication.CatchUpScheduler;
 import io.tidemark.replication.CleanerTurn;
-import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.RetryPacer;
 import io.tidemark.replication.Throttle;
 import io.tidemark.replication.TokenBucket;
@@ -203,17 +203,8 @@ final class BrokerShell {
     give(new BrokerInput.LeaveRequested());
   }
 
-  void replicaFailed(ReplicaShell replica, int ledEpoch) {
-    boolean damaged = node.isDamaged(replica.partition);
-    give(new BrokerInput.ReplicaFailed(replica.partition, ledEpoch, "its disk failed", damaged));
-  }
-
   void damageFound(ReplicaShell replica) {
-    give(new BrokerInput.DamageFound(replica.partition, "a bit flipped"));
-  }
-
-  void replicaRecovered(ReplicaShell replica) {
-    give(new BrokerInput.ReplicaRecovered(replica.partition));
+    give(new ReplicaNotice.DamageFound(replica.partition, "a bit flipped"));
   }
 
   /** A request of this process or of a client, for the controller. */
@@ -226,6 +217,12 @@ final class BrokerShell {
   void give(BrokerInput input) {
     if (isAlive()) {
       core.on(input, node.clock()).forEach(this::perform);
+    }
+  }
+
+  void give(ReplicaNotice notice) {
+    if (isAlive()) {
+      core.noticed(notice, node.clock()).forEach(this::perform);
     }
   }
 
@@ -310,19 +307,6 @@ final class BrokerShell {
         .forEach(Runnable::run);
   }
 
-  void proposeIsr(ReplicaShell replica, ReplicaEffect.ProposeIsr propose) {
-    ask(
-        propose.request(),
-        response ->
-            replica.give(
-                new ReplicaInput.IsrAnswered(
-                    propose.requestId(),
-                    response.error(),
-                    response instanceof ControllerResponse.PartitionAltered altered
-                        ? altered.state()
-                        : null)));
-  }
-
   private void quarantineLog(PartitionId partition) {
     ReplicaShell replica = replicas.get(partition);
     if (replica != null && !replica.isStopped()) {
@@ -353,7 +337,7 @@ final class BrokerShell {
         sim.random.below(3 * MS),
         Kind.LOCAL,
         "removed",
-        () -> give(new BrokerInput.ReplicaRemoved(partition)));
+        () -> give(new ReplicaNotice.ReplicaRemoved(partition)));
   }
 
   private void erase(PartitionId partition) {
@@ -371,7 +355,7 @@ final class BrokerShell {
         () -> {
           if (!recipient.isStopped()) {
             recipient.give(new ReplicaInput.ViewChanged(view));
-            give(new BrokerInput.ViewTaken(partition, view));
+            give(new ReplicaNotice.ViewTaken(partition, view));
           }
         });
     viewDeliveredAt = Math.max(viewDeliveredAt, sim.now + sim.random.below(3 * MS));

@@ -2,7 +2,6 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.broker.BrokerInput;
 import io.tidemark.catalog.RestoredLog;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
@@ -18,6 +17,7 @@ import io.tidemark.record.RecordBatches;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
+import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.simulation.Scheduler.Kind;
 import java.io.IOException;
@@ -89,7 +89,7 @@ final class ReplicaShell {
       sim.coverage.count("recovery-failed");
       fail();
     } else if (!stopped) {
-      broker.replicaRecovered(this);
+      broker.give(new ReplicaNotice.ReplicaRecovered(partition));
       give(new ReplicaInput.LogRecovered(sim.rules.reported(log.state())));
     }
   }
@@ -231,14 +231,15 @@ final class ReplicaShell {
     } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
       answer(walk.token(), walked(walk));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
-      broker.proposeIsr(this, propose);
+      broker.ask(
+          propose.request(), it -> give(ReplicaInput.IsrAnswered.of(propose.requestId(), it)));
     } else if (effect instanceof ReplicaEffect.Forward forward) {
       broker.coordinators.ask(
           forward.request(), it -> answer(forward.token(), (ReplicaResponse) it));
     } else if (effect instanceof ReplicaEffect.Verify verify) {
       broker.coordinators.ask(verify.request(), it -> verified(verify, (ReplicaResponse) it));
     } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
-      broker.give(new BrokerInput.DiskIsSlow());
+      broker.give(new ReplicaNotice.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       node.after(1, Kind.LOCAL, "retention", this::retain);
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
@@ -311,10 +312,9 @@ final class ReplicaShell {
     if (stopped) {
       return;
     }
-    int ledEpoch = core.leaderId() == node.id ? core.leaderEpoch() : -1;
     give(new ReplicaInput.LogFailed());
     stop();
-    broker.replicaFailed(this, ledEpoch);
+    broker.give(core.failure("its disk failed", node.isDamaged(partition)));
   }
 
   private void ask(ReplicaEffect.Send send) {

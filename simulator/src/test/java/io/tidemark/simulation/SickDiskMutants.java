@@ -45,13 +45,17 @@ final class SickDiskMutants {
   private static Rules seeing(UnaryOperator<DiskChecked> wrong, boolean neverSlow) {
     return new Rules() {
       @Override
+      void effect(ReplicaShell replica, ReplicaEffect effect) {
+        if (!(neverSlow && effect instanceof ReplicaEffect.DiskIsSlow)) {
+          super.effect(replica, effect);
+        }
+      }
+
+      @Override
       BrokerCore broker(BrokerCore.Setup setup) {
         return new BrokerCore(setup) {
           @Override
           public List<BrokerEffect> on(BrokerInput input, long now) {
-            if (neverSlow && input instanceof BrokerInput.DiskIsSlow) {
-              return List.of();
-            }
             return super.on(input instanceof DiskChecked disk ? wrong.apply(disk) : input, now);
           }
         };

@@ -28,16 +28,12 @@ import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.GroupResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
+import io.tidemark.replica.ReplicaNotice;
+import io.tidemark.replica.ReplicaNotice.DamageFound;
 import io.tidemark.replica.actor.BackgroundLog;
 import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.RemoteReplicas;
-import io.tidemark.replica.actor.ReplicaNotice;
-import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaRecovered;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaRemoved;
-import io.tidemark.replica.actor.ReplicaNotice.ViewTaken;
 import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
@@ -208,25 +204,13 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
         .onMessage(AskController.class, this::onAskController)
         .onMessage(AskGroup.class, this::onAskGroup)
         .onMessage(Control.class, this::onControl)
-        .onMessage(ReplicaNotice.AskCoordinator.class, this::onAskCoordinator)
+        .onMessage(PartitionReplica.AskCoordinator.class, this::onAskCoordinator)
         .onMessage(Group.class, this::onGroup)
         .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
-        .onMessage(ViewTaken.class, it -> run(new BrokerInput.ViewTaken(it.partition(), it.view())))
-        .onMessage(
-            ReplicaFailed.class,
-            it ->
-                run(
-                    new BrokerInput.ReplicaFailed(
-                        it.partition(), it.ledEpoch(), it.reason(), it.damaged())))
-        .onMessage(
-            DamageFound.class, it -> run(new BrokerInput.DamageFound(it.partition(), it.reason())))
-        .onMessage(ReplicaNotice.DiskIsSlow.class, it -> run(new BrokerInput.DiskIsSlow()))
+        .onMessage(ReplicaNotice.class, this::onNotice)
         .onMessage(DiskWork.Ended.class, it -> diskWork.ended(it).map(this::run).orElse(this))
         .onMessage(BrokerMessage.FetchRange.class, this::onFetchRange)
         .onMessage(BrokerMessage.RangeFetched.class, this::onRangeFetched)
-        .onMessage(
-            ReplicaRecovered.class, it -> run(new BrokerInput.ReplicaRecovered(it.partition())))
-        .onMessage(ReplicaRemoved.class, it -> run(new BrokerInput.ReplicaRemoved(it.partition())))
         .onMessage(
             PeerDied.class, it -> run(new BrokerInput.PeerDied(it.brokerId(), it.incarnation())))
         .onMessage(VotersKnown.class, this::onVotersKnown)
@@ -275,7 +259,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     return run(new BrokerInput.TopicRequested(TopicName.GROUPS));
   }
 
-  private Behavior<BrokerMessage> onAskCoordinator(ReplicaNotice.AskCoordinator ask) {
+  private Behavior<BrokerMessage> onAskCoordinator(PartitionReplica.AskCoordinator ask) {
     coordinators.tell(new CoordinatorRuntimeActor.Asked(ask.request(), ask.answer()));
     return this;
   }
@@ -330,6 +314,11 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private Behavior<BrokerMessage> onLeave(Leave leave) {
     leaving.add(leave.replyTo());
     return run(new BrokerInput.LeaveRequested());
+  }
+
+  private Behavior<BrokerMessage> onNotice(ReplicaNotice notice) {
+    core.noticed(notice, System.nanoTime() - origin).forEach(this::perform);
+    return this;
   }
 
   private Behavior<BrokerMessage> run(BrokerInput input) {

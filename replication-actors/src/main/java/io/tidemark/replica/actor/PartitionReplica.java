@@ -14,29 +14,28 @@ import io.tidemark.catalog.Catalogs;
 import io.tidemark.channel.DataChannels;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.common.PartitionState;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.compaction.CleanerProgress;
-import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.Request;
+import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.replica.DelayedWakeUps;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replica.ReplicaCore;
 import io.tidemark.replica.ReplicaInput;
-import io.tidemark.replica.actor.ReplicaNotice.AskCoordinator;
-import io.tidemark.replica.actor.ReplicaNotice.DamageFound;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaFailed;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaRecovered;
-import io.tidemark.replica.actor.ReplicaNotice.ReplicaRemoved;
-import io.tidemark.replica.actor.ReplicaNotice.ViewTaken;
+import io.tidemark.replica.ReplicaNotice;
+import io.tidemark.replica.ReplicaNotice.DamageFound;
+import io.tidemark.replica.ReplicaNotice.ReplicaRecovered;
+import io.tidemark.replica.ReplicaNotice.ReplicaRemoved;
+import io.tidemark.replica.ReplicaNotice.ViewTaken;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
@@ -73,6 +72,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   /** Stops the replica normally. */
   public record Stop() implements ReplicaMessage.Local {}
+
+  /** Asks the broker's coordinators. Their thread delivers the answer. */
+  public record AskCoordinator(Request<?> request, Consumer<Response> answer)
+      implements BrokerMessage.Local {}
 
   private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
 
@@ -360,10 +363,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onControllerResponse(WrappedControllerResponse wrapped) {
-    ControllerResponse response = wrapped.answer().response();
-    PartitionState state =
-        response instanceof ControllerResponse.PartitionAltered altered ? altered.state() : null;
-    return run(new ReplicaInput.IsrAnswered(wrapped.answer().requestId(), response.error(), state));
+    return run(
+        ReplicaInput.IsrAnswered.of(wrapped.answer().requestId(), wrapped.answer().response()));
   }
 
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
@@ -439,11 +440,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private void reportFailure(Throwable cause) {
-    int ledEpoch = core.leaderId() == node.self() ? core.leaderEpoch() : -1;
-    node.broker()
-        .tell(
-            new ReplicaFailed(
-                partition, ledEpoch, LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
+    node.broker().tell(core.failure(LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
   }
 
   private Behavior<ReplicaMessage> onStop(Stop stop) {

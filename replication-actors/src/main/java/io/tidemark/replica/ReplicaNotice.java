@@ -1,11 +1,7 @@
-package io.tidemark.replica.actor;
+package io.tidemark.replica;
 
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.Request;
-import io.tidemark.protocol.Response;
-import io.tidemark.replica.PartitionView;
 import io.tidemark.wire.BrokerMessage;
-import java.util.function.Consumer;
 
 /** Messages from a replica to its own broker. */
 public sealed interface ReplicaNotice extends BrokerMessage.Local {
@@ -33,7 +29,4 @@ public sealed interface ReplicaNotice extends BrokerMessage.Local {
 
   /** Tells the broker that the metadata has arrived. */
   record ViewTaken(PartitionId partition, PartitionView view) implements ReplicaNotice {}
-
-  /** Passes a request to the coordinators. Their thread delivers the answer. */
-  record AskCoordinator(Request<?> request, Consumer<Response> answer) implements ReplicaNotice {}
 }
