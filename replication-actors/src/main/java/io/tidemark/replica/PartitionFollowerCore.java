@@ -12,18 +12,36 @@ import io.tidemark.replication.FollowerCore;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.Step;
 import io.tidemark.replication.Throttle;
+import java.nio.ByteBuffer;
+import java.util.function.Supplier;
 
 /**
  * Follows a partition's leader during one epoch: {@link FollowerCore} with a throttle, and with
  * readers of its own (KIP-392).
  */
 final class PartitionFollowerCore implements Role.Active {
+  private static final long FULL_DISK_PAUSE_NANOS = 1_000_000_000;
+
   private final FollowerCore follower;
   private final LogWriter writer;
   private final Throttle throttle;
   private final DelayedReads readers = new DelayedReads();
+  private final Supplier<ReplicaInput.Disk> disk;
+  private boolean isInternal;
 
-  PartitionFollowerCore(FollowerCore follower, LogWriter writer, Throttle throttle) {
+  /**
+   * An answer without the records for which the disk had no room. It waits until the time below.
+   */
+  private ReplicaInput.Answered delayed;
+
+  private long delayedUntil = Long.MAX_VALUE;
+
+  PartitionFollowerCore(
+      FollowerCore follower,
+      LogWriter writer,
+      Throttle throttle,
+      Supplier<ReplicaInput.Disk> disk) {
+    this.disk = disk;
     this.follower = follower;
     this.writer = writer;
     this.throttle = throttle;
@@ -56,13 +74,25 @@ final class PartitionFollowerCore implements Role.Active {
 
   @Override
   public void answered(long requestId, ReplicaResponse response, Step step) {
-    if (response instanceof FetchResponse fetched) {
+    if (response instanceof FetchResponse it && it.records().hasRemaining() && !hasRoom()) {
+      // The leader's log start offset still tells which records can be deleted here.
+      if (follower.awaits(requestId)) {
+        delayed = new ReplicaInput.Answered(requestId, it.withRecords(ByteBuffer.allocate(0)));
+        delayedUntil = Math.min(delayedUntil, step.now() + FULL_DISK_PAUSE_NANOS);
+      }
+    } else if (response instanceof FetchResponse fetched) {
       follower.fetchAnswered(requestId, fetched, step);
     } else if (response instanceof OffsetsForLeaderEpochResponse end) {
       follower.offsetsForLeaderEpochAnswered(requestId, end, step);
     } else if (!(response instanceof TransactionResponse)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }
+  }
+
+  /** Internal topics continue on a nearly full disk, but leave the reserve to deletions. */
+  private boolean hasRoom() {
+    ReplicaInput.Disk space = disk.get();
+    return !space.nearlyFull() || (isInternal && space.freeBytes() > 0);
   }
 
   @Override
@@ -76,17 +106,22 @@ final class PartitionFollowerCore implements Role.Active {
     Throttle limits = newer.state().adding().contains(self) ? throttle.ofMoves() : throttle;
     follower.setInSync(newer.state().isr().contains(self), limits, step.now());
     follower.keepCommittedSince(newer.state().uncleanEpoch());
+    isInternal = newer.topic().internal();
     follower.setCleans(newer.topic().compaction() != null);
   }
 
   @Override
   public void timePassed(Step step) {
+    if (step.now() >= delayedUntil) {
+      delayedUntil = Long.MAX_VALUE;
+      answered(delayed.requestId(), delayed.response(), step);
+    }
     follower.timePassed(step);
   }
 
   @Override
   public long nextDeadline(long now) {
-    return Math.min(follower.nextDeadline(), readers.nextDeadline());
+    return Math.min(delayedUntil, Math.min(follower.nextDeadline(), readers.nextDeadline()));
   }
 
   @Override

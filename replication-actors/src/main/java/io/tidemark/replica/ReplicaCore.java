@@ -14,6 +14,7 @@ import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.ReplicaRequest;
@@ -31,6 +32,7 @@ import io.tidemark.replication.Throttle;
 import io.tidemark.stream.StreamWalk;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * One replica of a partition. It leads or follows according to the metadata, always with the same
@@ -53,6 +55,7 @@ public class ReplicaCore {
   /** Null without an object store. */
   private final ArchiveSettings archive;
 
+  private Supplier<ReplicaInput.Disk> disk = () -> ReplicaInput.Disk.EMPTY;
   private LogWriter writer;
 
   /** Null until the log is recovered. */
@@ -308,13 +311,15 @@ public class ReplicaCore {
           new PartitionFollowerCore(
               new FollowerCore(who, settings, writer, highWatermark, nextRequestId),
               writer,
-              throttle);
+              throttle,
+              disk);
       role = following;
       following.start(view, step);
       report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
     } else if (view.restore().source() != null) {
       RestoringCore restoring =
-          new RestoringCore(view.restore().source(), writer, throttle.restores(), nextRequestId);
+          new RestoringCore(
+              view.restore().source(), writer, throttle.restores(), disk, nextRequestId);
       role = restoring;
       restoring.timePassed(step);
     } else {
@@ -342,6 +347,14 @@ public class ReplicaCore {
 
   private void asked(ReplicaInput.Asked ask, Step step) {
     ReplicaRequest<?> request = ask.request();
+    String full =
+        request instanceof ProduceRequest && !ask.internal() && isLeader()
+            ? disk.get().refusal()
+            : null;
+    if (full != null) {
+      step.answer(ask.token(), request.refused(ErrorCode.DISK_FULL, currentLeader(), full));
+      return;
+    }
     if (request instanceof CompactRequest
         && request.partition().equals(partition)
         && mayCompact()) {
@@ -450,11 +463,12 @@ public class ReplicaCore {
   }
 
   /**
-   * Returns whether a follower may append its leader's records. Commits of groups and transactions
-   * continue on a nearly full disk, but leave the reserve to deletions.
+   * Call it before the first input.
+   *
+   * @param space returns the node's last measurement, and does no I/O
    */
-  public boolean mayCopy(ReplicaInput.Disk disk) {
-    return !disk.nearlyFull() || (view != null && view.topic().internal() && disk.freeBytes() > 0);
+  public void watchDisk(Supplier<ReplicaInput.Disk> space) {
+    disk = space;
   }
 
   /** The notice for the broker when this replica has failed. */

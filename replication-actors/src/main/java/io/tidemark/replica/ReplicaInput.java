@@ -88,9 +88,15 @@ public sealed interface ReplicaInput {
    * The space on the replica's disk.
    *
    * @param freeBytes without the reserve for snapshots and deletions
-   * @param nearlyFull whether the node rejects records
+   * @param refusal why the node rejects records; null while it takes them
    */
-  record Disk(long freeBytes, boolean nearlyFull) {}
+  record Disk(long freeBytes, String refusal) {
+    public static final Disk EMPTY = new Disk(Long.MAX_VALUE, null);
+
+    public boolean nearlyFull() {
+      return refusal != null;
+    }
+  }
 
   /**
    * The result of {@code ReplicaEffect.Clean}.

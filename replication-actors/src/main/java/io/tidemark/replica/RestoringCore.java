@@ -12,6 +12,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.retry.Backoff;
+import java.util.function.Supplier;
 
 /**
  * Fills a replica's log from a backup while its partition has no leader. It reads the next event
@@ -23,6 +24,7 @@ final class RestoringCore implements Role.Active {
   private final CatchUpScheduler turns;
   private final long firstRequestId;
   private final RestoreState source;
+  private final Supplier<ReplicaInput.Disk> disk;
   private long nextRequestId;
   private boolean reading;
   private long readAt;
@@ -37,10 +39,15 @@ final class RestoringCore implements Role.Active {
   private ReplicaInput.BackupRead failed;
 
   RestoringCore(
-      RestoreState source, LogWriter writer, CatchUpScheduler turns, long firstRequestId) {
+      RestoreState source,
+      LogWriter writer,
+      CatchUpScheduler turns,
+      Supplier<ReplicaInput.Disk> disk,
+      long firstRequestId) {
     this.source = source;
     this.writer = writer;
     this.turns = turns;
+    this.disk = disk;
     this.firstRequestId = firstRequestId;
     this.nextRequestId = firstRequestId;
   }
@@ -85,7 +92,10 @@ final class RestoringCore implements Role.Active {
     if (mayRead() && step.now() >= readAt) {
       readAt = turns.opensAt(this, step.now());
       reading = step.now() >= readAt;
-      if (reading) {
+      String full = disk.get().refusal();
+      if (reading && full != null) {
+        read(new ReplicaInput.BackupRead(nextRequestId - 1, null, full, false), step);
+      } else if (reading) {
         RestoreState begins = nextRequestId == firstRequestId ? source : null;
         step.add(new ReplicaEffect.ReadBackup(nextRequestId++, begins, writer.withInFlight()));
       }

@@ -225,7 +225,7 @@ class ArchiveScenariosTest {
     partition.pass(INTERVAL_MS);
     assertNull(scenario.deletion(deletion));
 
-    scenario.replica(1).space = new ReplicaInput.Disk(0, true);
+    scenario.replica(1).space = new ReplicaInput.Disk(0, "full");
     partition.checkRetention(1);
     partition.pump();
 

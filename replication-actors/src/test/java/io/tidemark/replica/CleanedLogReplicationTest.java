@@ -218,7 +218,7 @@ class CleanedLogReplicationTest {
   void a_nearly_full_disk_ends_the_wait_for_a_replica() {
     leaveBehind("other=1");
     partition.write("gone=2", "gone=3", "gone=4", "gone=5", "gone=6");
-    scenario.replica(A).space = new ReplicaInput.Disk(10_000, true);
+    scenario.replica(A).space = new ReplicaInput.Disk(10_000, "full");
 
     partition.pass(600_000);
 

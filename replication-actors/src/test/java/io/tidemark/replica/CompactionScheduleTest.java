@@ -164,14 +164,14 @@ class CompactionScheduleTest {
   void c09_a_sweep_without_disk_space_fails_before_it_writes_and_is_retried() {
     writeKeys(0, 20);
     writeKeys(0, 20);
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(500, true);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(500, "full");
 
     CompactResponse failed = partition.compact(1);
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, failed.error());
     assertTrue(failed.message().contains("the disk has only 500"), failed.message());
     partition.scenario.settle();
     assertEquals(0, partition.log(1).deadBytes());
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(5_000, true);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(5_000, "full");
     partition.pass(1_000);
 
     assertNull(partition.status(1).failure());
@@ -266,7 +266,7 @@ class CompactionScheduleTest {
     long started = partition.log(1).sequenceNr();
     partition.runUntil(() -> partition.log(1).sequenceNr() > started);
 
-    partition.scenario.replica(1).space = new ReplicaInput.Disk(1_000, false);
+    partition.scenario.replica(1).space = new ReplicaInput.Disk(1_000, null);
     partition.scenario.settle();
 
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, partition.scenario.compacted(token).error());

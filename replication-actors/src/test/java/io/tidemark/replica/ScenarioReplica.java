@@ -33,7 +33,7 @@ public final class ScenarioReplica {
   /** Null without an object store. */
   public ArchiveSettings archive;
 
-  public ReplicaInput.Disk space = new ReplicaInput.Disk(Long.MAX_VALUE, false);
+  public ReplicaInput.Disk space = new ReplicaInput.Disk(Long.MAX_VALUE, null);
 
   /** Why each step of a cleaning pass fails; null if none does. */
   public String cleanerFailure;
@@ -48,6 +48,7 @@ public final class ScenarioReplica {
 
   public void newCore(PartitionId partition, ReplicaSettings settings) {
     core = new ReplicaCore(id, partition, settings, throttle, archive);
+    core.watchDisk(() -> space);
     up = true;
     cleaning = null;
   }

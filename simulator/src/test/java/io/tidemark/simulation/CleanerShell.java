@@ -30,12 +30,8 @@ final class CleanerShell {
         "compaction",
         () ->
             replica.give(
-                new ReplicaInput.CheckCompaction(sim.now / MS, disk(), sim.random.uuid())));
-  }
-
-  private ReplicaInput.Disk disk() {
-    boolean full = replica.node.fullUntil > replica.node.sim.now;
-    return new ReplicaInput.Disk(full ? 0 : Long.MAX_VALUE, full);
+                new ReplicaInput.CheckCompaction(
+                    sim.now / MS, replica.node.space, sim.random.uuid())));
   }
 
   /** Most steps take no time, so that passes do not use up the steps of a simulation. */
@@ -70,13 +66,14 @@ final class CleanerShell {
     LogState read = cleaner.plan().log();
     try {
       BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
-      return new ReplicaInput.Cleaned(sim.rules.clean(cleaner, source, sim.now / MS), null, disk());
+      return new ReplicaInput.Cleaned(
+          sim.rules.clean(cleaner, source, sim.now / MS), null, replica.node.space);
     } catch (IllegalStateException e) {
       Cleaning.Running pass = replica.log.state().cleaning().running();
       if (pass != null && pass.began() == read.cleaning().running().began()) {
         throw new Violation("24", "%s cannot clean %s: %s".formatted(replica.node, replica.log, e));
       }
-      return new ReplicaInput.Cleaned(null, e.getMessage(), disk());
+      return new ReplicaInput.Cleaned(null, e.getMessage(), replica.node.space);
     }
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.broker.BrokerInput;
 import io.tidemark.log.LogEvent;
 import io.tidemark.log.LogState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.replica.ReplicaInput;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.version.Build;
 import java.util.ArrayList;
@@ -37,6 +38,9 @@ final class Node {
   long slowUntil;
   long slowDiskUntil;
   long fullUntil;
+
+  /** The last measurement. Until the next one, writes meet a full disk unprepared. */
+  ReplicaInput.Disk space = ReplicaInput.Disk.EMPTY;
 
   /** Whether the quorum's log still has allocated space when the disk is full. */
   boolean metadataHasRoom;
@@ -271,6 +275,7 @@ final class Node {
     writingSince.keySet().removeIf(log -> !log.isWriting());
     long oldest = writingSince.values().stream().reduce(sim.now, Math::min);
     boolean full = fullUntil > sim.now;
+    space = full ? new ReplicaInput.Disk(0, "the disk is full") : ReplicaInput.Disk.EMPTY;
     return new BrokerInput.DiskChecked(sim.now - oldest, full, full ? 0 : 1L << 30);
   }
 

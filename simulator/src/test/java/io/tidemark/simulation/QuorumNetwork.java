@@ -63,7 +63,10 @@ record QuorumNetwork(QuorumShell shell, Node node, Simulation sim)
         ask,
         to -> {
           ReplicaShell replica = to.node.broker().replica(ask.partition());
-          if (replica != null && replica.core().log() != null) {
+          if (to.node.broker().core().failureOf(ask.partition()) != null) {
+            sim.network.send(
+                to.node.id, node.id, "offline", () -> shell.replica.control(ask.answer(-1, -1)));
+          } else if (replica != null && replica.core().log() != null) {
             var report = ask.answer(replica.core().lastEpoch(), replica.core().log().endOffset());
             sim.network.send(to.node.id, node.id, report, () -> shell.replica.control(report));
           }

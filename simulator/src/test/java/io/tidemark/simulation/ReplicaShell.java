@@ -76,6 +76,7 @@ final class ReplicaShell {
                 broker.throttle(),
                 sim.archive.settings())
             : sim.rules.replica(node.id, partition, sim.shape.replication(), broker.throttle());
+    core.watchDisk(() -> node.space);
     this.alarm = new Alarm(node, partition, () -> give(new ReplicaInput.TimePassed()));
   }
 
@@ -126,7 +127,7 @@ final class ReplicaShell {
   }
 
   private void retain() {
-    give(new ReplicaInput.CheckRetention(sim.now / MS, node.fullUntil > sim.now));
+    give(new ReplicaInput.CheckRetention(sim.now / MS, node.space.nearlyFull()));
   }
 
   ReplicaCore core() {

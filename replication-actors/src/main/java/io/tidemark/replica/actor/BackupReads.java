@@ -28,19 +28,12 @@ public final class BackupReads {
     this.partition = partition;
   }
 
-  /**
-   * @param diskFull why the disk takes no records; null if it does
-   */
-  void read(ReplicaEffect.ReadBackup read, String diskFull, ActorContext<ReplicaMessage> context) {
+  void read(ReplicaEffect.ReadBackup read, ActorContext<ReplicaMessage> context) {
     if (read.begins() != null) {
       source = new RestoredLog(catalogs, read.begins(), partition);
     }
     RestoredLog log = source;
     ActorRef<ReplicaMessage> self = context.getSelf();
-    if (diskFull != null) {
-      self.tell(new Read(new ReplicaInput.BackupRead(read.requestId(), null, diskFull, false)));
-      return;
-    }
     context
         .getSystem()
         .dispatchers()

@@ -109,13 +109,8 @@ public final class LogAccess {
     writer = starter.get();
   }
 
-  /** Why records should be rejected; null while there is enough disk space. */
-  public String diskFull() {
-    return diskFull.get();
-  }
-
   ReplicaInput.Disk disk() {
-    return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull() != null);
+    return new ReplicaInput.Disk(freeBytes.getAsLong(), diskFull.get());
   }
 
   void recovered(LogState recovered) {

@@ -12,15 +12,11 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.catalog.Catalogs;
 import io.tidemark.channel.DataChannels;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
 import io.tidemark.log.compaction.CleanerProgress;
-import io.tidemark.protocol.FetchResponse;
-import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.PartitionId;
-import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.Request;
@@ -43,7 +39,6 @@ import io.tidemark.security.RequestGate;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.Callers;
 import io.tidemark.wire.ReplicaMessage;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -118,7 +113,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       NodeArchive archive,
       Catalogs backups) {}
 
-  private static final Duration WITHOUT_RECORDS = Duration.ofSeconds(1);
   private static final ExpireCache EXPIRE_CACHE = new ExpireCache();
   private static final Duration CACHE_CHECK = Duration.ofSeconds(10);
 
@@ -172,6 +166,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
             node.place(),
             persistenceId(partition, node.self()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
+    core.watchDisk(log::disk);
     this.reads =
         new FetchResponder(
             context, () -> node.names().apply(partition), node.self(), log, pendingRequests);
@@ -260,13 +255,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private <A extends ReplicaResponse> Behavior<ReplicaMessage> ask(
       ReplicaRequest<?> request, boolean internal, Consumer<A> answer) {
     long token = pendingRequests.remember(answer);
-    String full =
-        request instanceof ProduceRequest && !internal && core.isLeader() ? log.diskFull() : null;
-    if (full != null) {
-      CurrentLeader self = new CurrentLeader(node.self(), core.leaderEpoch());
-      pendingRequests.answer(token, request.refused(ErrorCode.DISK_FULL, self, full));
-      return this;
-    }
     if (request instanceof SessionRequest call) {
       Consumer<ReplicaResponse> caller = pendingRequests.take(token)::accept;
       node.running().askStandby(call, response -> caller.accept((ReplicaResponse) response));
@@ -281,17 +269,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onReply(ReplicaMessage.Reply reply) {
-    if (reply.response() instanceof FetchResponse fetched
-        && fetched.records().hasRemaining()
-        && !core.mayCopy(log.disk())) {
-      // The answer is still useful: the leader's log start offset tells which records can be
-      // deleted here.
-      timers.startSingleTimer(
-          new ReplicaMessage.Reply(reply.requestId(), fetched.withRecords(ByteBuffer.allocate(0))),
-          WITHOUT_RECORDS);
-      return this;
-    }
-
     return run(new ReplicaInput.Answered(reply.requestId(), reply.response()));
   }
 
@@ -303,7 +280,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onCheckRetention(CheckRetention tick) {
-    return run(new ReplicaInput.CheckRetention(System.currentTimeMillis(), log.diskFull() != null));
+    return run(
+        new ReplicaInput.CheckRetention(System.currentTimeMillis(), log.disk().nearlyFull()));
   }
 
   private Behavior<ReplicaMessage> onCheckCompaction(CheckCompaction tick) {
@@ -516,7 +494,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
       archive.run(read);
     } else if (effect instanceof ReplicaEffect.ReadBackup read) {
-      backup.read(read, log.diskFull(), getContext());
+      backup.read(read, getContext());
     } else if (effect instanceof ReplicaEffect.Report report) {
       report(report);
     } else if (effect instanceof ReplicaEffect.Answer answer) {
