@@ -359,7 +359,7 @@ final class ArchiveWatch implements Workload {
   /** In the end, the store has all stable records of each leader. */
   @Override
   public void atRest() {
-    long end = sim.now + Simulation.TIMEOUT;
+    long end = sim.now + sim.timeout();
     for (PartitionId id : sim.invariants.image().partitions().keySet()) {
       while (leaderOf(id) != null && !isUploaded(leaderOf(id))) {
         if (sim.now > end) {

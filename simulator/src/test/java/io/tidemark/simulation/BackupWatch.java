@@ -221,7 +221,7 @@ final class BackupWatch implements Workload {
         sim.faults.heal();
       }
       if (sim.faults.isHealed()
-          && sim.now > Math.max(began, sim.faults.healedAt()) + Simulation.TIMEOUT) {
+          && sim.now > Math.max(began, sim.faults.healedAt()) + sim.timeout()) {
         throw new Violation(
             "15",
             "%s never ends: %s in %s"

@@ -187,4 +187,17 @@ final class Clients {
           }
         });
   }
+
+  /**
+   * Runs the action once all partitions of the topic have chosen their logs after a forced
+   * recovery.
+   */
+  void whenDecided(String topic, Runnable action) {
+    if (sim.invariants.image().partitionsOf(topic).stream()
+        .anyMatch(it -> sim.invariants.partition(it).isUndecided())) {
+      after(50 * MS, "an application waits for its topic", () -> whenDecided(topic, action));
+    } else {
+      action.run();
+    }
+  }
 }

@@ -94,6 +94,9 @@ record ClusterTopology(
     int voters = nodes == 5 && random.happens(0.3) ? 5 : 3;
     boolean heals = mix.has(Trait.OPERATIONS);
     List<TopicSpec> topics = topics(mix, heals ? 3 : nodes, random);
+    if (mix.has(Trait.ENDLESS)) {
+      return withDefaults(nodes, 1, 2).with(topics);
+    }
     boolean oneBatchAFetch = random.happens(0.4);
     int fetchBytes = oneBatchAFetch ? 1 : 1 << 16;
     long lagMs = 200 + random.below(400);

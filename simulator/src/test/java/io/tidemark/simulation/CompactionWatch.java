@@ -49,7 +49,7 @@ final class CompactionWatch implements Workload {
   /** So small that passes need several rounds and events, and sometimes run out of marks. */
   CleanerSizes sizes() {
     SeededRandom random = sim.random;
-    return sim.mix.rewritesLogs()
+    return sim.mix.rewritesLogs() && sim.mix.hasTinyLimits()
         ? new CleanerSizes(
             24 * (4 + random.below(16)),
             random.happens(0.2) ? 2 : 4_096,
@@ -216,14 +216,14 @@ final class CompactionWatch implements Workload {
   /** Invariant 24: every pass ends, and with a maximum lag every log loses all dead records. */
   @Override
   public void atRest() {
-    long end = sim.now + Simulation.TIMEOUT;
+    long end = sim.now + sim.timeout();
     for (Node node : sim.nodes()) {
       for (PartitionId id : sim.invariants.image().partitionsOn(node.id)) {
         long reached = 0;
         while (!isAtRest(node, id)) {
           // A cleaner with tiny limits needs many passes. It has time while they get further.
           long firstDirty = node.log(id).state().cleaning().range().firstDirty();
-          end = firstDirty > reached ? sim.now + Simulation.TIMEOUT : end;
+          end = firstDirty > reached ? sim.now + sim.timeout() : end;
           reached = Math.max(reached, firstDirty);
           if (sim.now > end) {
             throw new Violation(

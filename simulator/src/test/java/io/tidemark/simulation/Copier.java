@@ -47,22 +47,14 @@ import java.util.function.Consumer;
 final class Copier implements SimProducer.Shell {
   static final String GROUP = "copiers";
   static final int TIMEOUT_MS = 700;
-  private static final Duration TIMEOUT = Duration.ofMillis(1_500);
-  private static final ProducerCoreSettings SETTINGS =
-      new ProducerCoreSettings(
-          Acks.ALL,
-          1,
-          Duration.ZERO,
-          Compression.NONE,
-          TIMEOUT,
-          Duration.ofMillis(200),
-          Duration.ofMillis(20));
+  private static final int PROBE_TIMEOUT_MS = 60_000;
 
   private final Clients clients;
   private final Simulation sim;
   private final SeededRandom random;
   private final String id;
   private final boolean legacy;
+  private final Duration timeout;
   private final GroupMember member;
   private final TransactionCore core;
   private final SimProducer records;
@@ -87,7 +79,10 @@ final class Copier implements SimProducer.Shell {
     this.sim = clients.sim();
     this.random = clients.random();
     this.id = id;
-    this.legacy = random.happens(0.4);
+    this.legacy = !sim.faults.isHealed() && random.happens(0.4);
+    // After the faults it is as patient as a real client, because it must succeed.
+    boolean isProbe = sim.faults.isHealed();
+    this.timeout = Duration.ofMillis(isProbe ? PROBE_TIMEOUT_MS : 1_500);
     UUID instance = random.uuid();
     this.member =
         GroupMember.transactional(
@@ -103,13 +98,20 @@ final class Copier implements SimProducer.Shell {
         new TransactionCore(
             new TransactionRequest.InitProducer(
                 new TransactionalProducer(id, -1, (short) -1, legacy),
-                TIMEOUT_MS,
+                isProbe ? PROBE_TIMEOUT_MS : TIMEOUT_MS,
                 instance,
                 "a copier"),
-            SETTINGS);
+            new ProducerCoreSettings(
+                Acks.ALL,
+                1,
+                Duration.ZERO,
+                Compression.NONE,
+                timeout,
+                Duration.ofMillis(isProbe ? 3_000 : 200),
+                Duration.ofMillis(20)));
     this.records =
         new SimProducer(
-            TransactionWatch.TOPIC, Acks.ALL, random.happens(0.5) ? 1 : 1_024, TIMEOUT, this);
+            TransactionWatch.TOPIC, Acks.ALL, random.happens(0.5) ? 1 : 1_024, timeout, this);
     sim.compaction.giveKeys(records);
   }
 
@@ -119,7 +121,7 @@ final class Copier implements SimProducer.Shell {
   }
 
   private void tick() {
-    if (sim.faults.isHealed() && !busy) {
+    if (!sim.transactions.goesOn() && !busy) {
       die();
       return;
     }
@@ -156,14 +158,14 @@ final class Copier implements SimProducer.Shell {
   }
 
   private void replace() {
-    if (!replaced && !sim.faults.isHealed()) {
+    if (!replaced && sim.transactions.goesOn()) {
       replaced = true;
       new Copier(clients, random.happens(0.8) ? id : id + "'").start();
     }
   }
 
   private void begin() {
-    if (!busy && !sim.faults.isHealed()) {
+    if (!busy && sim.transactions.goesOn()) {
       busy = true;
       perform(core.begin(sim.now));
     }
@@ -182,7 +184,7 @@ final class Copier implements SimProducer.Shell {
             new TransactionRequest.AddPartitions(producer, all, false));
     int coordinator = Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS));
     CompletableFuture<ErrorCode> result = new CompletableFuture<>();
-    clients.after(TIMEOUT.toNanos(), "copier gives up", () -> result.complete(null));
+    clients.after(timeout.toNanos(), "copier gives up", () -> result.complete(null));
     askReplica(coordinator, request, it -> result.complete(it.error()));
     result.thenAccept(
         error ->
@@ -236,7 +238,7 @@ final class Copier implements SimProducer.Shell {
     failed = false;
     unacknowledged = 1 + random.below(3);
     attempt = sim.transactions.begun(unacknowledged);
-    boolean copies = !next.isEmpty() && random.happens(0.7);
+    boolean copies = !sim.transactions.needsCommit && !next.isEmpty() && random.happens(0.7);
     for (int i = 0; i < attempt.records; i++) {
       ByteBuffer value = ByteBuffer.allocate(20).putInt(attempt.number).putInt(i);
       if (copies) {
@@ -255,7 +257,7 @@ final class Copier implements SimProducer.Shell {
     if (--unacknowledged > 0) {
       return;
     }
-    if (failed || random.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
+    if (failed || !sim.transactions.needsCommit && random.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
       perform(core.abort(sim.now));
     } else {
       attempt.mayCommit = true;
@@ -285,7 +287,7 @@ final class Copier implements SimProducer.Shell {
             counted -> sim.askGroup(ask.broker(), ask.request(), counted::accept),
             it -> answered(ask.requestId(), it));
       } else if (effect instanceof TransactionEffect.Begun begun && legacy) {
-        addPartitions(begun.producer(), sim.now + TIMEOUT.toNanos());
+        addPartitions(begun.producer(), sim.now + timeout.toNanos());
       } else if (effect instanceof TransactionEffect.Begun begun) {
         write(begun.producer());
       } else {
@@ -302,7 +304,8 @@ final class Copier implements SimProducer.Shell {
     ErrorCode error = result instanceof TransactionEffect.Aborted aborted ? aborted.error() : null;
     sim.coverage.count(
         "transaction-" + result.getClass().getSimpleName() + (error == null ? "" : "-" + error));
-    if (error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.INVALID_PRODUCER_ID_MAPPING) {
+    if ((error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+        && !sim.transactions.mayHaveLostState()) {
       throw new Violation("19", "a producer that keeps the rules was ended: " + result);
     }
     if (attempt != null) {
@@ -311,6 +314,7 @@ final class Copier implements SimProducer.Shell {
     attempt = null;
     busy = false;
     if (result instanceof TransactionEffect.Committed) {
+      sim.transactions.needsCommit = false;
       follow(member.committedByTransaction(List.copyOf(emitted.values()), sim.now));
       emitted.clear();
     }

@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** What has to show up in a long hostile run: counters that are printed even if they stay zero. */
 final class ExpectedCoverage {
@@ -69,13 +70,18 @@ final class ExpectedCoverage {
           "level-raised",
           "outputs-compared",
           "quorum-recovered",
-          "fault-die-for-good");
+          "fault-die-for-good",
+          "machines-restored",
+          "journal-restored",
+          "machines-after-forced-recovery",
+          "journal-after-forced-recovery");
 
   private ExpectedCoverage() {}
 
   static List<String> of(Profile profile) {
     return switch (profile) {
-      case MIXED -> MIXED;
+      case MIXED -> Stream.concat(MIXED.stream(), EndlessFault.COVERAGE.stream()).toList();
+      case ENDLESS -> EndlessFault.COVERAGE;
       case HOSTILE -> hostile();
       case JOURNAL -> List.of(JOURNAL.split(" "));
       case MACHINES -> List.of(MACHINES.split(" "));

@@ -18,6 +18,9 @@ import java.util.List;
 
 /** Brings the planned faults about, and ends them. */
 final class Faults {
+  /** The topics that faults create begin with this. No workload uses them. */
+  static final String UNUSED_TOPIC = "new";
+
   /** The first byte of a batch that its checksum covers. */
   private static final int COVERED_FROM = 21;
 
@@ -118,7 +121,7 @@ final class Faults {
   ClusterTopology.TopicSpec newTopic(SeededRandom salt) {
     int replicas = 1 + salt.below(3);
     return new ClusterTopology.TopicSpec(
-        "new" + created++, 1, replicas, 1 + salt.below(replicas), false, "unlimited");
+        UNUSED_TOPIC + created++, 1, replicas, 1 + salt.below(replicas), false, "unlimited");
   }
 
   /** Its process ends; the others see that, or not. In a healed world nothing crashes any more. */

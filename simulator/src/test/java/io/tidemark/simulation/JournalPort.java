@@ -34,6 +34,10 @@ final class JournalPort implements Streams, SessionCore.Port {
   private final SessionCore core;
   private boolean ticking;
   private int open;
+
+  /** Whether its process has ended. */
+  boolean stopped;
+
   long timeoutNanos = 30_000 * MS;
 
   /** Runs before each request for a page. */
@@ -138,6 +142,9 @@ final class JournalPort implements Streams, SessionCore.Port {
   }
 
   private void flush() {
+    if (stopped) {
+      return;
+    }
     core.flush(sim.now);
     if (!ticking) {
       ticking = true;

@@ -74,6 +74,7 @@ class JournalScenariosTest {
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
     pass(5_000);
     sim.journal.atRest();
+    sim.journal.probe();
   }
 
   private <T> T await(CompletableFuture<T> call) {

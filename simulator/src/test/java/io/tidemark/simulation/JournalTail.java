@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class JournalTail {
   private final Simulation sim;
-  private final JournalPort port;
+  final JournalPort port;
 
   /** −1 until its first hold is committed. */
   private long heldSince = -1;
@@ -29,10 +29,13 @@ final class JournalTail {
 
   JournalTail(Simulation sim) {
     this.sim = sim;
-    this.port = new JournalPort(sim, 't', -1);
+    this.port = new JournalPort(sim, sim.journal.nextName++, -1);
   }
 
   void start(SeededRandom random) {
+    if (port.stopped) {
+      return;
+    }
     if (heldSince >= 0) {
       read();
     } else {
@@ -65,7 +68,7 @@ final class JournalTail {
           leader,
           FetchRequest.reader(partition, -1, from, 0, 1 << 20),
           response -> {
-            if (response.error() == ErrorCode.NONE && from == position) {
+            if (response.error() == ErrorCode.NONE && from == position && !port.stopped) {
               take(RecordBatches.list(((FetchResponse) response).records()));
             }
           });

@@ -59,7 +59,7 @@ final class JournalUser {
 
   /** Recovers a random entity, works with it, and repeats that until the world is healed. */
   void start(SeededRandom random) {
-    if (sim.faults.isHealed()) {
+    if (sim.faults.isHealed() || port.stopped) {
       return;
     }
     port.timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
@@ -113,7 +113,7 @@ final class JournalUser {
     CompletionStage<Void> written = events.append(id, highest, List.of(events.entryOf(id, all)));
     CompletionStage<Head> head = events.head(id);
     written.thenAcceptBoth(
-        head, (done, seen) -> watch.check(() -> requireSeen(Kind.EVENTS.of(id), text, seen)));
+        head, (done, seen) -> whileRunning(() -> requireSeen(Kind.EVENTS.of(id), text, seen)));
     return stored("write", id, text, written).thenApply(done -> highest + count);
   }
 
@@ -255,7 +255,7 @@ final class JournalUser {
     StreamId stream = Kind.EVENTS.of(id);
     call.whenComplete(
         (done, failure) -> {
-          if (errorOf(failure) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+          if (!port.stopped && errorOf(failure) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
             watch.refused.put(text, stream);
           }
         });
@@ -279,7 +279,7 @@ final class JournalUser {
     open++;
     return call.whenComplete(
             (result, failure) ->
-                watch.check(
+                whileRunning(
                     () -> {
                       open--;
                       ErrorCode error = errorOf(failure);
@@ -292,5 +292,11 @@ final class JournalUser {
                       }
                     }))
         .toCompletableFuture();
+  }
+
+  private void whileRunning(Runnable check) {
+    if (!port.stopped) {
+      watch.check(check);
+    }
   }
 }

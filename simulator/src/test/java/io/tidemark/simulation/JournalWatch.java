@@ -49,16 +49,21 @@ final class JournalWatch implements Workload {
 
   int pageBytes = 1 << 20;
 
+  /** No two clients in the life of a log have the same name, not even across a restore. */
+  char nextName = 'A';
+
   JournalWatch(Simulation sim) {
     this.sim = sim;
   }
 
   @Override
   public void start(SeededRandom random) {
-    pageBytes = random.oneOf(List.of(0, 500, 1 << 20));
+    if (sim.mix.hasTinyLimits()) {
+      pageBytes = random.oneOf(List.of(0, 500, 1 << 20));
+    }
 
-    for (char name = 'a'; name <= 'c'; name++) {
-      newUser(name, name == 'a' ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+    for (int i = 0; i < 3; i++) {
+      newUser(nextName++, i == 0 ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
     }
     if (random.happens(0.4)) {
       tail = new JournalTail(sim);
@@ -120,10 +125,7 @@ final class JournalWatch implements Workload {
 
   JournalHistory history(int journalPartition) {
     PartitionId id = partition(journalPartition);
-    return histories
-        .computeIfAbsent(
-            id.partition(), it -> new JournalHistory(sim.invariants.partition(id).oracle()))
-        .update();
+    return histories.computeIfAbsent(id.partition(), it -> newHistory(id)).update();
   }
 
   /** A stage would swallow the violation, so the next step throws it. */
@@ -167,21 +169,30 @@ final class JournalWatch implements Workload {
         : null;
   }
 
-  /** Each index equals the log (invariant 63), and each entity recovers and writes. */
+  private List<String> entitiesWithLeader() {
+    return ENTITIES.stream()
+        .filter(it -> stateOf(StreamId.Kind.EVENTS.of(it).partition()).leader() >= 0)
+        .toList();
+  }
+
+  /** Each entity recovers and writes. */
+  @Override
+  public void probe() {
+    JournalUser last = newUser(nextName++, -1);
+    for (String id : entitiesWithLeader()) {
+      succeed(last.snapshot(id));
+      succeed(last.state(id));
+      recoverAndWrite(last, id);
+    }
+  }
+
+  /** Each index equals the log (invariant 63). */
   @Override
   public void atRest() {
-    JournalUser last = newUser('z', -1);
-    for (String id : ENTITIES) {
-      var state = stateOf(StreamId.Kind.EVENTS.of(id).partition());
-      if (state != null && state.leader() >= 0) {
-        until(() -> missing() == null);
-        Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
-        succeed(last.snapshot(id));
-        succeed(last.state(id));
-        recoverAndWrite(last, id);
-      }
-    }
     until(() -> missing() == null);
+    for (String id : entitiesWithLeader()) {
+      Stream.of(StreamId.Kind.values()).forEach(kind -> requireIndexed(kind.of(id)));
+    }
     refused.forEach(
         (text, id) -> {
           if (history(id).offsetOf(text) != null) {
@@ -240,12 +251,36 @@ final class JournalWatch implements Workload {
   }
 
   void until(BooleanSupplier condition) {
-    long end = sim.now + Simulation.TIMEOUT;
+    long end = sim.now + sim.timeout();
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
         throw new Violation("65", "the journal does not get there: " + missing());
       }
       sim.step();
     }
+  }
+
+  private JournalHistory newHistory(PartitionId id) {
+    LogOracle log = sim.invariants.partition(id).oracle();
+    log.onRestart = histories::clear;
+    return new JournalHistory(log);
+  }
+
+  /** The clients have ended with their nodes. New ones continue with the logs that are left. */
+  @Override
+  public void quorumRecovered() {
+    users.forEach(it -> it.port.stopped = true);
+    if (tail != null) {
+      tail.port.stopped = true;
+      tail = null;
+    }
+    refused.clear();
+    users.clear();
+    sim.clients.whenDecided(
+        TopicName.JOURNAL,
+        () -> {
+          sim.coverage.count("journal-after-forced-recovery");
+          start(sim.random);
+        });
   }
 }

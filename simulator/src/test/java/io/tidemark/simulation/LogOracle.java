@@ -13,6 +13,9 @@ final class LogOracle {
   private long end;
   private long deletedTo;
 
+  /** Runs when an unclean leader has replaced the log. */
+  Runnable onRestart = () -> {};
+
   /** The highest high watermark that ever was. */
   long end() {
     return end;
@@ -57,6 +60,7 @@ final class LogOracle {
       committed.remove(committed.size() - 1);
     }
     newest.clear();
+    onRestart.run();
     deletedTo = Math.max(start, Math.min(deletedTo, end));
     return end;
   }

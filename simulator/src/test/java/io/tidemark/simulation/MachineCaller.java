@@ -50,6 +50,8 @@ final class MachineCaller implements SessionCore.Port {
     }
   }
 
+  static final long FOR_EVER = Long.MAX_VALUE;
+
   private final Simulation sim;
   private final MachineWatch watch;
   private final char name;
@@ -79,7 +81,7 @@ final class MachineCaller implements SessionCore.Port {
 
   /** Makes random calls until the world is healed. */
   void start(SeededRandom random) {
-    if (sim.faults.isHealed()) {
+    if (sim.faults.isHealed() || pausedUntil == FOR_EVER) {
       return;
     }
     timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
@@ -230,7 +232,7 @@ final class MachineCaller implements SessionCore.Port {
     if (sim.now >= pausedUntil) {
       core.flush(sim.now);
     }
-    if (!ticking) {
+    if (!ticking && pausedUntil != FOR_EVER) {
       ticking = true;
       sim.clients.after(
           (open > 0 ? 20 : 100) * MS,
@@ -252,8 +254,10 @@ final class MachineCaller implements SessionCore.Port {
         broker,
         request,
         response -> {
-          core.answered(requestId, (SessionResponse) response, sim.now);
-          flush();
+          if (pausedUntil != FOR_EVER) {
+            core.answered(requestId, (SessionResponse) response, sim.now);
+            flush();
+          }
         });
   }
 

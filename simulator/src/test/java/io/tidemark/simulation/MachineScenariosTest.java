@@ -133,11 +133,13 @@ class MachineScenariosTest {
   private void assertCaught(Mutant mutant, Consumer<Mutant> scenario) {
     scenario.accept(Mutant.NONE);
     sim.machines.atRest();
+    sim.machines.probe();
     assertThrows(
         Violation.class,
         () -> {
           scenario.accept(mutant);
           sim.machines.atRest();
+          sim.machines.probe();
         });
     sim = null;
   }
@@ -149,6 +151,7 @@ class MachineScenariosTest {
       sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
       pass(5_000);
       sim.machines.atRest();
+      sim.machines.probe();
     }
   }
 

@@ -40,12 +40,18 @@ final class MachineWatch implements Workload {
   long sessionNanos = 60_000 * MS;
   private int fetchBytes = 1 << 20;
 
+  /** No two clients in the life of a log have the same name, not even across a restore. */
+  char nextName = 'A';
+
   MachineWatch(Simulation sim) {
     this.sim = sim;
   }
 
   /** Before the nodes start. The journal has the same sessions and fetches. */
   void drawSettings(SeededRandom random) {
+    if (!sim.mix.hasTinyLimits()) {
+      return;
+    }
     sessionNanos = random.oneOf(List.of(1_200 * MS, 60_000 * MS));
     fetchBytes = random.oneOf(List.of(1, 1 << 20));
     settings =
@@ -56,8 +62,8 @@ final class MachineWatch implements Workload {
 
   @Override
   public void start(SeededRandom random) {
-    for (char name = 'a'; name <= 'c'; name++) {
-      newCaller(name, name == 'a' ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
+    for (int i = 0; i < 3; i++) {
+      newCaller(nextName++, i == 0 ? -1 : 1 + random.below(sim.shape.nodes())).start(random);
     }
     callers.get(1).watch("m0", 0);
   }
@@ -92,11 +98,7 @@ final class MachineWatch implements Workload {
   }
 
   MachineHistory history(String id) {
-    return histories
-        .computeIfAbsent(
-            partitionOf(id),
-            it -> new MachineHistory(sim.invariants.partition(partition(it)).oracle()))
-        .update();
+    return histories.computeIfAbsent(partitionOf(id), it -> newHistory(partition(it))).update();
   }
 
   boolean hasLeader(String id) {
@@ -148,11 +150,10 @@ final class MachineWatch implements Workload {
         .orElse(null);
   }
 
-  /** Each replica has the committed state of each machine, and each machine runs a command. */
+  /** Each replica has the committed state of each machine. */
   @Override
   public void atRest() {
 
-    MachineCaller last = newCaller('z', -1);
     for (String id : ids().filter(this::hasLeader).toList()) {
       PartitionId partition = partition(partitionOf(id));
       long end = history(id).end();
@@ -179,22 +180,49 @@ final class MachineWatch implements Workload {
                       history(id).stateOf(id)));
         }
       }
+    }
+    callers.forEach(MachineCaller::checkFailedCommandsDidNotRun);
+  }
+
+  /** Each machine runs a command. */
+  @Override
+  public void probe() {
+    MachineCaller last = newCaller(nextName++, -1);
+    for (String id : ids().filter(this::hasLeader).toList()) {
       MachineCaller.Call probe = last.command(id, "add", "");
       until(probe::hasEnded);
       if (probe.error != null) {
         throw new Violation("44", "%s failed after healing: %s".formatted(probe, probe.error));
       }
     }
-    callers.forEach(MachineCaller::checkFailedCommandsDidNotRun);
   }
 
   void until(BooleanSupplier condition) {
-    long end = sim.now + Simulation.TIMEOUT;
+    long end = sim.now + sim.timeout();
     while (!condition.getAsBoolean()) {
       if (sim.now > end) {
         throw new Violation("44", "the machines do not get there: " + missing());
       }
       sim.step();
     }
+  }
+
+  private MachineHistory newHistory(PartitionId id) {
+    LogOracle log = sim.invariants.partition(id).oracle();
+    log.onRestart = histories::clear;
+    return new MachineHistory(log);
+  }
+
+  /** The clients have ended with their nodes. New ones continue with the logs that are left. */
+  @Override
+  public void quorumRecovered() {
+    callers.forEach(it -> it.pausedUntil = MachineCaller.FOR_EVER);
+    callers.clear();
+    sim.clients.whenDecided(
+        TOPIC,
+        () -> {
+          sim.coverage.count("machines-after-forced-recovery");
+          start(sim.random);
+        });
   }
 }

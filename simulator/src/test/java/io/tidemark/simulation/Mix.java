@@ -39,8 +39,9 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
     CLIENTS.forEach(it -> add(traits, random.happens(0.2), it));
     add(traits, random.happens(0.2), Trait.LEASES);
     add(traits, random.happens(0.15), Trait.UPGRADES);
-    add(traits, random.happens(0.25), Trait.OPERATIONS);
-    int steps = 2_000 + 1_500 * traits.size();
+    // Operations have their own node that stays dead, and need short time-outs to replace it.
+    add(traits, random.happens(0.4), random.happens(0.6) ? Trait.OPERATIONS : Trait.ENDLESS);
+    int steps = 1_500 + 1_200 * traits.size();
     add(traits, random.happens(0.4), Trait.COMPACTION);
     add(traits, random.happens(0.15), Trait.ARCHIVE);
     add(traits, random.happens(0.2), Trait.ARCHIVE, Trait.BACKUP);
@@ -63,5 +64,12 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
   /** Whether a log can serve other batches than were written to it, or serve them from a store. */
   boolean rewritesLogs() {
     return has(Trait.COMPACTION) || has(Trait.ARCHIVE) || has(Trait.MACHINES) || has(Trait.JOURNAL);
+  }
+
+  /**
+   * Tiny limits make short logs take all paths. On a disk that stays slow, they would take hours.
+   */
+  boolean hasTinyLimits() {
+    return !has(Trait.ENDLESS);
   }
 }

@@ -19,6 +19,7 @@ final class Network {
   private final SeededRandom random;
   private final long[][] cutUntil;
   private final long[][] lastArrival;
+  private final long[][] latency;
   private double drop;
   private double duplicate;
   private double late;
@@ -37,6 +38,7 @@ final class Network {
     this.sim = sim;
     this.random = random;
     this.cutUntil = new long[ends][ends];
+    this.latency = new long[ends][ends];
     this.lastArrival = new long[ends][ends];
     this.drop = sim.mix.rates().drop();
     this.duplicate = sim.mix.rates().duplicate();
@@ -55,6 +57,12 @@ final class Network {
         cut(other, node, nanos);
       }
     }
+  }
+
+  /** In both directions, and for good. */
+  void slow(int one, int other, long nanos) {
+    latency[one][other] = nanos;
+    latency[other][one] = nanos;
   }
 
   void storm(double dropped, double duplicated, long delay, long nanos) {
@@ -133,7 +141,7 @@ final class Network {
   }
 
   private void transmit(int from, int to, Object what, Runnable delivery, boolean storm) {
-    long delay = 50 * US + random.below(1_500 * US);
+    long delay = latency[from][to] + 50 * US + random.below(1_500 * US);
     if (storm) {
       delay += random.below(stormDelay);
     }

@@ -50,6 +50,9 @@ final class Node {
   /** A write waits for the flush in progress, and then for its own. */
   long flushNanos;
 
+  /** How long a read takes that no cache serves. */
+  long readNanos;
+
   private final Map<SimulatedLog, Long> writingSince = new IdentityHashMap<>();
   long cleanerHangsUntil;
   private boolean unclean;

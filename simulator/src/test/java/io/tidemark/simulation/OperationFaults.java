@@ -168,6 +168,7 @@ final class OperationFaults implements Workload {
         () -> {
           if (!sim.faults.isHealed() && recover(survivor, salt)) {
             sim.coverage.count("quorum-recovered");
+            sim.workloads.forEach(Workload::quorumRecovered);
           }
         });
     return true;

@@ -332,4 +332,9 @@ final class PartitionWatch {
       oracle.verify(log, oracle.end(), "3", sim.node(member));
     }
   }
+
+  /** Whether it is not known yet with which log the partition continues. */
+  boolean isUndecided() {
+    return undecided || state.uncleanEpoch() > state.leaderEpoch();
+  }
 }

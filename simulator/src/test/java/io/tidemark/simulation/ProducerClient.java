@@ -54,7 +54,10 @@ final class ProducerClient implements SimProducer.Shell {
     this.number = number;
     this.topic = topic;
     this.acks = acks;
-    Duration timeout = Duration.ofMillis(clients.random().oneOf(List.of(600, 1_000, 2_000)));
+    Duration timeout =
+        sim.mix.hasTinyLimits()
+            ? Duration.ofMillis(clients.random().oneOf(List.of(600, 1_000, 2_000)))
+            : Duration.ofMinutes(2);
     int batchBytes = clients.random().oneOf(List.of(1, 1_024, 1_024));
     this.core = new SimProducer(topic.name(), acks, batchBytes, timeout, this);
     sim.compaction.giveKeys(core);
@@ -79,6 +82,7 @@ final class ProducerClient implements SimProducer.Shell {
   /** One more record to each partition, which must not fail. */
   void probe() {
     probesFrom = nextToken;
+    probesWritten = 0;
     for (int partition = 0; partition < topic.partitions(); partition++) {
       write(partition);
     }
@@ -220,8 +224,8 @@ final class ProducerClient implements SimProducer.Shell {
 
   @Override
   public void askProducerId() {
+    long asked = idAskedAt < 0 ? ++idRequest : idRequest;
     idAskedAt = sim.now;
-    long asked = ++idRequest;
     clients.askController(
         new InitProducerId(),
         response -> {

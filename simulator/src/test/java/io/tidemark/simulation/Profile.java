@@ -33,6 +33,15 @@ enum Profile {
   JOURNAL(7_000, 12, Rates.USUAL, Trait.ODD, Trait.JOURNAL),
   OPERATIONS(7_000, 22, Rates.USUAL, Trait.ODD, Trait.RECORDS, Trait.OPERATIONS),
   UPGRADES(3_000, 10, Rates.USUAL, Trait.ODD, Trait.RECORDS, Trait.UPGRADES),
+  ENDLESS(
+      4_000,
+      10,
+      Rates.USUAL,
+      Trait.ENDLESS,
+      Trait.RECORDS,
+      Trait.TRANSACTIONS,
+      Trait.MACHINES,
+      Trait.JOURNAL),
   SCRIPTED(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.TRANSACTIONS),
   SCRIPTED_MACHINES(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.MACHINES),
   SCRIPTED_JOURNAL(0, 0, Rates.NONE, Trait.SCRIPTED, Trait.JOURNAL);

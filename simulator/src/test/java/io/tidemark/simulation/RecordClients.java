@@ -50,11 +50,15 @@ final class RecordClients implements Workload {
     return null;
   }
 
-  /** Everyone can write, and each acknowledged record is there. */
+  @Override
+  public void probe() {
+    producers.forEach(ProducerClient::probe);
+    sim.await("15", this::missing);
+  }
+
+  /** Each acknowledged record is there. */
   @Override
   public void atRest() {
-    producers.forEach(ProducerClient::probe);
-    sim.comeToRest();
     producers.forEach(it -> it.receipts().forEach(sim.clients.receipts()::check));
   }
 }

@@ -30,6 +30,9 @@ import java.util.function.Consumer;
 
 /** One replica in a process: does what its core wants done, as the actor around it does. */
 final class ReplicaShell {
+  /** So many of the newest batches are read without the disk. */
+  private static final int CACHED_BATCHES = 8;
+
   final Node node;
   final PartitionId partition;
   final SimulatedLog log;
@@ -213,7 +216,11 @@ final class ReplicaShell {
         return;
       }
       ByteBuffer records = log.read(read.from(), read.limit(), read.maxBytes());
-      answer(read.token(), read.answerWith(records));
+      if (log.indexOf(read.from()) + CACHED_BATCHES >= log.batches().size()) {
+        answer(read.token(), read.answerWith(records));
+      } else {
+        answerFromDisk(read.token(), read.answerWith(records));
+      }
       if (read.throttled()) {
         int sent = records.remaining();
         if (sent > 0) {
@@ -227,10 +234,10 @@ final class ReplicaShell {
     } else if (effect instanceof ReplicaEffect.Answer answer) {
       answer(answer.token(), answer.response());
     } else if (effect instanceof ReplicaEffect.FindAndAnswer find) {
-      answer(
+      answerFromDisk(
           find.token(), find.log().hasRemotePart() ? archive.find(find, found(find)) : found(find));
     } else if (effect instanceof ReplicaEffect.WalkAndAnswer walk) {
-      answer(walk.token(), walked(walk));
+      answerFromDisk(walk.token(), walked(walk));
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       broker.ask(
           propose.request(), it -> give(ReplicaInput.IsrAnswered.of(propose.requestId(), it)));
@@ -340,6 +347,15 @@ final class ReplicaShell {
   private void reply(int from, long requestId, ReplicaResponse response) {
     ReplicaResponse sent = (ReplicaResponse) sim.faults.damaged(response);
     sim.network.send(from, node.id, sent, () -> give(new ReplicaInput.Answered(requestId, sent)));
+  }
+
+  private void answerFromDisk(long token, ReplicaResponse response) {
+    if (node.readNanos == 0) {
+      answer(token, response);
+    } else {
+      node.after(
+          node.readNanos, Kind.DISK, "a slow read", () -> answer(token, response), () -> !stopped);
+    }
   }
 
   private void answer(long token, ReplicaResponse response) {

@@ -62,6 +62,8 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
             });
     cut.topics().forEach(it -> sim.clients.restored(it.name(), it.id()));
     sim.faults.created = source.faults.created;
+    sim.machines.nextName = source.machines.nextName;
+    sim.journal.nextName = source.journal.nextName;
     sim.compaction.inherit(source.compaction);
     sim.transactions.inherit(source.transactions, moment.committed());
     // No transaction has timed out by this clock.
@@ -70,6 +72,13 @@ record RestoredCluster(Simulation source, Cut cut, BackupWatch.Moment moment) {
         new BackupTask(
             BackupTask.Kind.RESTORE, "", cut.backup().clusterId(), cut.backup().timeMs(), "", ""));
     sim.coverage.count("cluster-restored");
+    if (sim.mix.has(Trait.MACHINES) && !sim.machines.history("m0").stateOf("m0").isEmpty()) {
+      sim.coverage.count("machines-restored");
+    }
+    if (sim.mix.has(Trait.JOURNAL)
+        && !sim.journal.history(0).writesIn(0, Long.MAX_VALUE).isEmpty()) {
+      sim.coverage.count("journal-restored");
+    }
     finish(sim);
     for (PartitionId id : cut.metadata().partitionsOf(TopicName.TRANSACTIONS)) {
       lastStates(id).forEach(it -> commitAsOldProducer(sim, id, it, 5));

@@ -11,6 +11,7 @@ import io.tidemark.simulation.Scheduler.Event;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A whole cluster and its clients in virtual time. The seed decides everything: trouble for so many
@@ -212,6 +213,10 @@ final class Simulation {
       restored.restoreInto(this);
     }
     clients.start();
+    EndlessFault endless = new EndlessFault(this, new SeededRandom(SeededRandom.mix(seed + 1)));
+    if (mix.has(Trait.ENDLESS)) {
+      endless.start();
+    }
 
     if (mix.has(Trait.LINKS)) {
       links.strikeAny(new SeededRandom(seed));
@@ -224,12 +229,17 @@ final class Simulation {
       step();
     }
     faults.heal();
+    comeToRest();
+    workloads.forEach(Workload::probe);
     for (Workload workload : workloads) {
       comeToRest();
       workload.atRest();
     }
     comeToRest();
     invariants.atRest();
+    if (mix.has(Trait.ENDLESS)) {
+      endless.finish();
+    }
     if (mix.has(Trait.BACKUP)) {
       restoreElsewhere();
     }
@@ -255,9 +265,25 @@ final class Simulation {
   /** When the throttles have made up for the records that were sent through them, at the latest. */
   long throttledUntil;
 
-  void comeToRest() {
+  /** How long the recovery may take. The default time-outs and back-offs reach a minute. */
+  long timeout() {
+    return mix.has(Trait.ENDLESS) ? 4 * TIMEOUT : TIMEOUT;
+  }
+
+  /** Runs until nothing is missing, which null says. */
+  void await(String invariant, Supplier<String> missing) {
+    long end = now + timeout();
+    while (missing.get() != null) {
+      if (now > end) {
+        throw new Violation(invariant, missing.get());
+      }
+      step();
+    }
+  }
+
+  private void comeToRest() {
     Liveness liveness = new Liveness(this);
-    long end = now + TIMEOUT;
+    long end = now + timeout();
     while (!liveness.isReached()) {
       // A copy of a whole log at a hundred bytes a second takes minutes.
       boolean isCopying = now - throttledUntil < TIMEOUT / 6 && now < end + 20 * TIMEOUT;

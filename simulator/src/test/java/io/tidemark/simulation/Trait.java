@@ -28,6 +28,8 @@ enum Trait {
   SILENCE,
   /** Nodes come and go, and an operator forces a recovery: {@link OperationFaults}. */
   OPERATIONS,
+  /** The default time-outs, and a fault that stays: {@link EndlessFault}. */
+  ENDLESS,
   /** {@link LinkFaults} brings one fault at a time, and judges it. */
   LINKS,
   /** The default settings, and one fault that {@link SickDisk} brings and judges. */

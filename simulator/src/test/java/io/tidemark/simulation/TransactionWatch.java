@@ -67,6 +67,7 @@ final class TransactionWatch implements Workload {
   }
 
   final Set<Copier> running = new HashSet<>();
+  boolean needsCommit;
   private final Simulation sim;
   private final List<Attempt> attempts = new ArrayList<>();
 
@@ -79,6 +80,24 @@ final class TransactionWatch implements Workload {
     new Copier(sim.clients, "a").start();
     new Copier(sim.clients, "b").start();
     new CommittedReader(sim.clients).read();
+  }
+
+  boolean goesOn() {
+    return !sim.faults.isHealed() || needsCommit;
+  }
+
+  @Override
+  public void probe() {
+    if (!isAnyOffline()) {
+      needsCommit = true;
+      new Copier(sim.clients, "a").start();
+      sim.await("19", () -> needsCommit ? "no transaction commits after healing" : null);
+    }
+  }
+
+  /** Whether a forced recovery may have taken records from the coordinators' logs. */
+  boolean mayHaveLostState() {
+    return TopicName.INTERNAL.stream().map(this::first).anyMatch(this::wasUnclean);
   }
 
   /** The numbers of the transactions whose producers know of their commit. */
@@ -232,7 +251,7 @@ final class TransactionWatch implements Workload {
   public void atRest() {
 
     List<PartitionId> outputs = List.of(first(TOPIC), new PartitionId(first(TOPIC).topicId(), 1));
-    if (isAnyOffline() || outputs.stream().anyMatch(this::wasUnclean)) {
+    if (isAnyOffline() || mayHaveLostState() || outputs.stream().anyMatch(this::wasUnclean)) {
       return;
     }
     sim.coverage.count("outputs-compared");
@@ -329,7 +348,8 @@ final class TransactionWatch implements Workload {
   }
 
   private boolean wasUnclean(PartitionId id) {
-    return sim.invariants.partition(id).wasUnclean();
+    PartitionWatch watch = sim.invariants.partitions().get(id);
+    return watch != null && watch.wasUnclean();
   }
 
   private static void check(boolean holds, String invariant, String format, Object... values) {

@@ -10,6 +10,12 @@ interface Workload {
     return null;
   }
 
+  /** All processes have ended for a forced recovery, which may lose committed records. */
+  default void quorumRecovered() {}
+
+  /** Runs the cluster until some new work has succeeded. */
+  default void probe() {}
+
   /** Its last checks, which may run the cluster further. */
   default void atRest() {}
 }
