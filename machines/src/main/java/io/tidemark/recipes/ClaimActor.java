@@ -110,12 +110,8 @@ final class ClaimActor {
             : failure;
     boolean passes =
         cause instanceof MachineException it && (it.isOutcomeUnknown() || it.error().isRetriable());
-    if (claim.phase() == Phase.HELD || (passes && setup.acquire().waits())) {
-      claim.failed(lock.now());
-    } else {
-      rejection = cause;
-      claim.end();
-    }
+    claim.failed(passes, lock.now());
+    rejection = claim.phase() == Phase.ENDED ? cause : null;
   }
 
   private Behavior<Message> after(Runnable input) {

@@ -83,10 +83,15 @@ class LockClaim {
     return sent;
   }
 
-  /** The outstanding command has failed, and another attempt may succeed. */
-  void failed(long now) {
+  /**
+   * The outstanding command has failed. A holder tries again in any case, until its time is over.
+   */
+  void failed(boolean retriable, long now) {
     sentAt = NEVER;
     dueAt = now + RETRY_NANOS;
+    if (phase != Phase.HELD && !(retriable && first.waits())) {
+      end();
+    }
   }
 
   /**

@@ -2,7 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.client.core.SimReader;
+import io.tidemark.client.core.ReaderCore;
+import io.tidemark.client.core.ReaderEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
@@ -10,9 +11,10 @@ import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
+import java.util.List;
 
 /** Reads one partition from its start on, from the leader or from one replica. */
-final class ReaderClient implements SimReader.Shell {
+final class ReaderClient {
   private static final long TICK = 150 * MS;
 
   private final Simulation sim;
@@ -21,7 +23,7 @@ final class ReaderClient implements SimReader.Shell {
   private final int partition;
   private final String rack;
   private int onlyBroker;
-  private SimReader core;
+  private ReaderCore core;
   private long offset;
   private int lastEpoch = -1;
   private boolean seeksStart;
@@ -46,8 +48,8 @@ final class ReaderClient implements SimReader.Shell {
   }
 
   /** Knows only how far the partition was read, as the next member of a group does. */
-  private SimReader newCore() {
-    return new SimReader(partition, onlyBroker, rack, this);
+  private ReaderCore newCore() {
+    return new ReaderCore(partition, onlyBroker, rack);
   }
 
   void start() {
@@ -56,7 +58,7 @@ final class ReaderClient implements SimReader.Shell {
   }
 
   private void read() {
-    core.read(offset, lastEpoch, clients.random().happens(0.3) ? 1 : 4_096, sim.now);
+    perform(core.read(offset, lastEpoch, clients.random().happens(0.3) ? 1 : 4_096, sim.now));
   }
 
   private void tick() {
@@ -64,14 +66,13 @@ final class ReaderClient implements SimReader.Shell {
         TICK,
         "reader ticks",
         () -> {
-          core.timePassed(sim.now);
+          perform(core.timePassed(sim.now));
           tick();
         });
   }
 
-  @Override
-  public void fetch(long requestId, int broker, FetchRequest request) {
-    SimReader requesting = core;
+  private void fetch(long requestId, int broker, FetchRequest request) {
+    ReaderCore requesting = core;
     sim.network.send(
         0,
         broker,
@@ -95,32 +96,30 @@ final class ReaderClient implements SimReader.Shell {
                       () -> {
                         counts = joined && watch.holdsSince(epoch);
                         compared = leads;
-                        requesting.fetched(requestId, response, sim.now);
+                        perform(requesting.answered(requestId, response, sim.now));
                       });
                 });
           }
         });
   }
 
-  @Override
-  public void listOffsets(long requestId, int broker, ListOffsetsRequest request) {
-    SimReader requesting = core;
+  private void listOffsets(long requestId, int broker, ListOffsetsRequest request) {
+    ReaderCore requesting = core;
     clients.listOffsets(
-        broker, request, response -> requesting.listed(requestId, response, sim.now));
+        broker, request, response -> perform(requesting.answered(requestId, response, sim.now)));
   }
 
-  @Override
-  public void askTopic() {
-    SimReader requesting = core;
+  private void askTopic() {
+    ReaderCore requesting = core;
     clients.describe(
         topic,
         described ->
-            requesting.described(
-                described.topicId(), described.partitions().get(partition), sim.now));
+            perform(
+                requesting.described(
+                    described.topicId(), described.partitions().get(partition), sim.now)));
   }
 
-  @Override
-  public void delivered(FetchResponse response) {
+  private void delivered(FetchResponse response) {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     for (RecordBatch batch : RecordBatches.list(response.records())) {
       if (batch.nextOffset() > offset) {
@@ -139,7 +138,7 @@ final class ReaderClient implements SimReader.Shell {
   private void next() {
     if (clients.random().happens(0.1)) {
       seeksStart = false;
-      core.find(ListOffsetsRequest.Position.LATEST, sim.now);
+      perform(core.find(ListOffsetsRequest.Position.LATEST, -1, sim.now));
     } else {
       if (clients.random().happens(0.3)) {
         core = newCore();
@@ -148,8 +147,7 @@ final class ReaderClient implements SimReader.Shell {
     }
   }
 
-  @Override
-  public void deliveredOffset(long found) {
+  private void deliveredOffset(long found) {
     if (seeksStart) {
       offset = Math.max(offset, found);
       lastEpoch = -1;
@@ -158,8 +156,7 @@ final class ReaderClient implements SimReader.Shell {
   }
 
   /** Another replica has it: the leader, unless it is deleted. */
-  @Override
-  public void outOfRange(long requestedOffset) {
+  private void outOfRange(long requestedOffset) {
     sim.coverage.count("reader-out-of-range");
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     if (sim.invariants.partition(id).wasUnclean()) {
@@ -176,12 +173,13 @@ final class ReaderClient implements SimReader.Shell {
     core = newCore();
     seeksStart = true;
     clients.after(
-        20 * MS, "reader goes on", () -> core.find(ListOffsetsRequest.Position.EARLIEST, sim.now));
+        20 * MS,
+        "reader goes on",
+        () -> perform(core.find(ListOffsetsRequest.Position.EARLIEST, -1, sim.now)));
   }
 
   /** Only an unclean leader may have other records than were read. */
-  @Override
-  public void truncated(long divergesAt, int epoch) {
+  private void truncated(long divergesAt, int epoch) {
     PartitionId id = new PartitionId(clients.topicId(topic), partition);
     sim.coverage.count("reader-truncated");
     if (!sim.invariants.partition(id).wasUnclean()) {
@@ -195,9 +193,36 @@ final class ReaderClient implements SimReader.Shell {
     clients.after(1 + clients.random().below(20 * MS), "reader goes on", this::read);
   }
 
-  @Override
-  public void refused(ErrorCode error) {
+  private void refused(ErrorCode error) {
     sim.coverage.count("client-" + error);
     clients.after(20 * MS, "reader goes on", this::read);
+  }
+
+  private void send(ReaderEffect.Send send) {
+    if (send.request() instanceof FetchRequest fetch) {
+      fetch(send.requestId(), send.broker(), fetch);
+    } else {
+      listOffsets(send.requestId(), send.broker(), (ListOffsetsRequest) send.request());
+    }
+  }
+
+  private void perform(List<ReaderEffect> effects) {
+    for (ReaderEffect effect : effects) {
+      if (effect instanceof ReaderEffect.Send send) {
+        send(send);
+      } else if (effect instanceof ReaderEffect.AskTopic) {
+        askTopic();
+      } else if (effect instanceof ReaderEffect.Deliver deliver) {
+        delivered(deliver.response());
+      } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
+        deliveredOffset(deliver.offset());
+      } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
+        outOfRange(outOfRange.offset());
+      } else if (effect instanceof ReaderEffect.Truncated truncated) {
+        truncated(truncated.divergesAt(), truncated.lastEpoch());
+      } else if (effect instanceof ReaderEffect.Refused refused) {
+        refused(refused.error());
+      }
+    }
   }
 }

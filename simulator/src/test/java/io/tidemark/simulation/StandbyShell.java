@@ -36,7 +36,10 @@ final class StandbyShell {
             this::create,
             this::ticked,
             sim.machines.sessionNanos,
-            () -> sim.journal.diskFull);
+            () ->
+                sim.journal.diskFull != null
+                    ? sim.journal.diskFull
+                    : broker.node().space.refusal());
     this.runtime =
         new CoordinatorRuntimeShell(
             broker,

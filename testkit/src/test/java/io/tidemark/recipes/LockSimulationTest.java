@@ -214,7 +214,7 @@ class LockSimulationTest {
       private void answered(LockClaim own, Long token) {
         Phase before = own.phase();
         if (token == null) {
-          own.failed(now());
+          own.failed(true, now());
         } else {
           own.answered(token, now());
         }
