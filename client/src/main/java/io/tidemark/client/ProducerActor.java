@@ -28,6 +28,8 @@ import io.tidemark.protocol.ControllerRequest.InitProducerId;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.ProduceResponse;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
@@ -105,8 +107,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   /** The record with which the core failed. The core may not have stored it. */
   private @Nullable OutgoingRecord stumbledOn;
 
-  private long idRequest;
-  private long idAskedAt = -1;
+  private final RequestState idRequest = new RequestState(new RequestIds(1));
   private long reportAt;
   private boolean ticking;
   private long lingersUntil = Long.MAX_VALUE;
@@ -216,10 +217,10 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private Behavior<Command> onIdAnswered(IdAnswered answered) {
-    if (answered.answer().requestId() != idRequest || idAskedAt < 0) {
+    if (!idRequest.awaits(answered.answer().requestId())) {
       return this;
     }
-    idAskedAt = -1;
+    idRequest.end(RequestState.NEVER);
     if (answered.answer().response() instanceof ControllerResponse.Failed failed
         && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
       performAll(core.denied(failed.error(), failed.message()));
@@ -240,7 +241,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
           .errorsToReport(now)
           .forEach(it -> getContext().getLog().warn("Records wait for {}", it));
     }
-    if (idAskedAt >= 0 && now - idAskedAt >= PRODUCER_ID_TIMEOUT_NANOS) {
+    if (idRequest.isLate(now)) {
       askProducerId();
     }
     performAll(core.timePassed(now));
@@ -307,7 +308,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (effect instanceof ProducerEffect.AskTopic) {
       nodes.describe(topic, descriptions);
     } else if (effect instanceof ProducerEffect.AskProducerId) {
-      idRequest++;
       askProducerId();
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
       requireNonNull(flushes.remove(flushed.token())).complete(null);
@@ -316,10 +316,9 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     }
   }
 
-  /** A repeated request keeps its ID, so that a late answer counts (ADR 18). */
   private void askProducerId() {
-    idAskedAt = now();
-    nodes.sendToAny(new AskController(idRequest, new InitProducerId(), ids));
+    long id = idRequest.send(now() + PRODUCER_ID_TIMEOUT_NANOS);
+    nodes.sendToAny(new AskController(id, new InitProducerId(), ids));
   }
 
   /**

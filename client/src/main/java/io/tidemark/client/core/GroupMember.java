@@ -19,6 +19,8 @@ import io.tidemark.protocol.GroupResponse.Assigned;
 import io.tidemark.protocol.GroupResponse.AssignedPartition;
 import io.tidemark.protocol.GroupResponse.Failed;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -67,18 +69,14 @@ public final class GroupMember {
   private long lookUpAt;
   private int generation = Heartbeat.JOIN;
   private long version;
-  private long nextRequest = 1;
-  private long heartbeatId;
-  private long heartbeatAt;
-
-  /** Of a heartbeat that has expired in this step; 0 for none. */
-  private long repeatedHeartbeatId;
+  private final RequestIds ids = new RequestIds(1);
+  private final RequestState heartbeat = new RequestState(ids);
+  private final RequestState committing = new RequestState(ids);
+  private final RequestState goodbye = new RequestState(ids);
 
   /** The last one that was sent. */
   private CommitOffsets commit;
 
-  private long commitId;
-  private long commitAt;
   private long commitSequence;
 
   /** The error of the last commit; empty after a success. */
@@ -86,8 +84,6 @@ public final class GroupMember {
 
   private boolean transactional;
   private boolean leaving;
-  private long goodbyeId;
-  private long goodbyeAt;
   private long leaveAt = Long.MAX_VALUE;
   private boolean left;
 
@@ -142,13 +138,12 @@ public final class GroupMember {
     if (leaderEpoch > coordinatorEpoch) {
       coordinator = broker;
       coordinatorEpoch = leaderEpoch;
-      heartbeatId = 0;
-      heartbeatAt = now;
-      if (commitId != 0) {
+      heartbeat.end(now);
+      if (committing.isOpen()) {
         takeBack(out);
       }
-      commitAt = now;
-      goodbyeAt = now;
+      committing.retryAt(now);
+      goodbye.retryAt(now);
     }
     return step(now, out);
   }
@@ -216,18 +211,18 @@ public final class GroupMember {
 
   public List<MemberEffect> answered(long requestId, GroupResponse response, long now) {
     List<MemberEffect> out = new ArrayList<>();
-    if (left || requestId == 0) {
+    if (left) {
       return out;
     }
-    if (requestId == heartbeatId) {
-      heartbeatId = 0;
+    if (heartbeat.awaits(requestId)) {
+      heartbeat.end(now);
       heartbeatAnswered(response, now, out);
-    } else if (requestId == commitId) {
-      commitId = 0;
+    } else if (committing.awaits(requestId)) {
+      committing.end(committing.dueAt());
       commitAnswered(response, now, out);
-    } else if (requestId == goodbyeId && response.error().isRetriable()) {
-      goodbyeAt = now + BACK_OFF_NANOS;
-    } else if (requestId == goodbyeId) {
+    } else if (goodbye.awaits(requestId) && response.error().isRetriable()) {
+      goodbye.retryAt(now + BACK_OFF_NANOS);
+    } else if (goodbye.awaits(requestId)) {
       left(out);
     }
     return step(now, out);
@@ -242,7 +237,7 @@ public final class GroupMember {
       }
       generation = assigned.generation();
       int pace = assigned.settled() && held.values().stream().noneMatch(it -> it.revoked) ? 1 : 5;
-      heartbeatAt = now + settings.heartbeatIntervalMs() * NANOS_PER_MS / pace;
+      heartbeat.retryAt(now + settings.heartbeatIntervalMs() * NANOS_PER_MS / pace);
       if (assigned.partitions() != null && assigned.version() > version) {
         version = assigned.version();
         take(assigned.partitions(), now, out);
@@ -268,13 +263,12 @@ public final class GroupMember {
             revoke(partition, reading, now, out);
           }
         });
-    heartbeatAt = now;
+    heartbeat.retryAt(now);
   }
 
   private void refused(Failed failure, long now, List<MemberEffect> out) {
     if (failure.error() == ErrorCode.UNKNOWN_MEMBER_ID && !transactional) {
       loseAll(out);
-      heartbeatAt = now;
     } else if (failure.error().isRetriable()) {
       retry(failure.error(), now, out);
     } else {
@@ -286,11 +280,11 @@ public final class GroupMember {
   }
 
   private void retry(ErrorCode error, long now, List<MemberEffect> out) {
-    if (heartbeatId == 0) {
-      heartbeatAt = now + BACK_OFF_NANOS;
+    if (!heartbeat.isOpen()) {
+      heartbeat.retryAt(now + BACK_OFF_NANOS);
     }
-    if (commitId == 0) {
-      commitAt = now + BACK_OFF_NANOS;
+    if (!committing.isOpen()) {
+      committing.retryAt(now + BACK_OFF_NANOS);
     }
     if (error == ErrorCode.NOT_COORDINATOR) {
       lookUp(now, out);
@@ -303,7 +297,7 @@ public final class GroupMember {
     held.clear();
     generation = Heartbeat.JOIN;
     version = 0;
-    heartbeatId = 0;
+    heartbeat.end(0);
     takeBack(out);
   }
 
@@ -311,7 +305,7 @@ public final class GroupMember {
    * Prepares to repeat the commit in progress, without partitions that the member no longer has.
    */
   private void takeBack(List<MemberEffect> out) {
-    commitId = 0;
+    committing.end(committing.dueAt());
     commits.notCommitted();
     dropUnassigned(out);
   }
@@ -327,15 +321,15 @@ public final class GroupMember {
   private void commitAnswered(GroupResponse response, long now, List<MemberEffect> out) {
     lastRefusal = response instanceof Failed failure ? failure.message() : "";
     if (response.error() == ErrorCode.NONE) {
-      commitAt = now;
+      committing.retryAt(now);
       commits.committed().forEach(token -> out.add(new Committed(token)));
       return;
     }
     takeBack(out);
     if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
-      commitAt = now + BACK_OFF_NANOS;
-      if (heartbeatId == 0) {
-        heartbeatAt = now;
+      committing.retryAt(now + BACK_OFF_NANOS);
+      if (!heartbeat.isOpen()) {
+        heartbeat.retryAt(now);
       }
     } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID && settings.isAlone()) {
       failCommits(commits.refused(), (Failed) response, out);
@@ -367,7 +361,6 @@ public final class GroupMember {
     }
     sendCommit(now, out);
     sendHeartbeat(now, out);
-    repeatedHeartbeatId = 0;
     sendLeave(now, out);
     return out;
   }
@@ -381,20 +374,11 @@ public final class GroupMember {
         : "broker %d answered: %s".formatted(coordinator, lastRefusal);
   }
 
-  /**
-   * A repetition keeps its ID, so that a slow coordinator's answer to an earlier attempt counts.
-   */
   private void expireUnanswered(long now, List<MemberEffect> out) {
-    boolean unanswered = false;
-    if (heartbeatId != 0 && now >= heartbeatAt) {
-      repeatedHeartbeatId = heartbeatId;
-      heartbeatId = 0;
-      unanswered = true;
-    }
-    if (commitId != 0 && now >= commitAt) {
+    boolean unanswered = heartbeat.isLate(now);
+    if (committing.isLate(now)) {
       if (commits.isInFlight(commit.offsets())) {
-        commitAt = now + answerNanos();
-        out.add(new Send(commitId, coordinator, commit));
+        out.add(new Send(committing.send(now + answerNanos()), coordinator, commit));
       } else {
         takeBack(out);
       }
@@ -423,8 +407,8 @@ public final class GroupMember {
     } else if (!free.isEmpty() && !(transactional && leaving && free.size() < held.size())) {
       held.keySet().removeAll(free);
       dropUnassigned(out);
-      if (heartbeatId == 0) {
-        heartbeatAt = now;
+      if (!heartbeat.isOpen()) {
+        heartbeat.retryAt(now);
       }
     }
   }
@@ -447,9 +431,11 @@ public final class GroupMember {
 
   private void sendCommit(long now, List<MemberEffect> out) {
     boolean may = settings.isAlone() || generation != Heartbeat.JOIN;
-    if (may && coordinator >= 0 && commitId == 0 && commits.hasNext() && now >= commitAt) {
-      commitId = nextRequest++;
-      commitAt = now + answerNanos();
+    if (may
+        && coordinator >= 0
+        && !committing.isOpen()
+        && commits.hasNext()
+        && committing.isDue(now)) {
       commit =
           new CommitOffsets(
               settings.groupId(),
@@ -458,19 +444,20 @@ public final class GroupMember {
               version,
               ++commitSequence,
               commits.send());
-      out.add(new Send(commitId, coordinator, commit));
+      out.add(new Send(committing.send(now + answerNanos()), coordinator, commit));
     }
   }
 
   private void sendHeartbeat(long now, List<MemberEffect> out) {
-    boolean targetPartitions =
-        !settings.isAlone() && goodbyeId == 0 && !(leaving && held.isEmpty());
-    if (targetPartitions && coordinator >= 0 && heartbeatId == 0 && now >= heartbeatAt) {
-      heartbeatId = repeatedHeartbeatId == 0 ? nextRequest++ : repeatedHeartbeatId;
-      heartbeatAt = now + answerNanos();
+    if (!heartbeat.isDue(now)) {
+      return;
+    }
+    if (settings.isAlone() || coordinator < 0 || goodbye.isOpen() || (leaving && held.isEmpty())) {
+      heartbeat.end(now);
+    } else {
       out.add(
           new Send(
-              heartbeatId,
+              heartbeat.send(now + answerNanos()),
               coordinator,
               new Heartbeat(
                   settings.groupId(),
@@ -488,13 +475,12 @@ public final class GroupMember {
    * partitions until its session has ended, and each new coordinator starts that session anew.
    */
   private void sendLeave(long now, List<MemberEffect> out) {
-    if (goodbyeId != 0) {
+    if (goodbye.isOpen()) {
       repeatLeave(now, out);
     } else if (leaving && held.isEmpty() && (commits.isIdle() || now >= leaveAt)) {
       if (settings.isAlone() || coordinatorEpoch < 0) {
         left(out);
       } else {
-        goodbyeId = nextRequest++;
         leaveAt = now + GOODBYE_NANOS;
         askToLeave(now, out);
       }
@@ -504,16 +490,16 @@ public final class GroupMember {
   private void repeatLeave(long now, List<MemberEffect> out) {
     if (now >= leaveAt) {
       left(out);
-    } else if (now >= goodbyeAt) {
+    } else if (goodbye.isDue(now)) {
       lookUp(now, out);
       askToLeave(now, out);
     }
   }
 
   private void askToLeave(long now, List<MemberEffect> out) {
-    goodbyeAt = now + answerNanos() / 2;
+    long id = goodbye.send(now + answerNanos() / 2);
     if (coordinator >= 0) {
-      out.add(new Send(goodbyeId, coordinator, new Leave(settings.groupId(), settings.memberId())));
+      out.add(new Send(id, coordinator, new Leave(settings.groupId(), settings.memberId())));
     }
   }
 

@@ -13,6 +13,8 @@ import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -76,14 +78,8 @@ public class ReaderCore {
   /** When brokers first reported that the partition does not exist; −1 while it exists. */
   private long missingSince = -1;
 
-  private long requestId;
-  private boolean outstanding;
+  private final RequestState request = new RequestState(new RequestIds(1));
   private int askedBroker;
-
-  /** The repetition of a late request keeps its ID, so that the answer of a slow disk counts. */
-  private boolean isLate;
-
-  private long sendAt;
   private long lookUpAt;
   private long pendingSince;
 
@@ -124,7 +120,9 @@ public class ReaderCore {
    */
   public void notBefore(int leaderEpoch) {
     leastEpoch = Math.max(leastEpoch, leaderEpoch);
-    outstanding &= state == null || !isLeaderEpochStale();
+    if (state != null && isLeaderEpochStale()) {
+      request.end(request.dueAt());
+    }
   }
 
   public void setIsolation(IsolationLevel level) {
@@ -157,9 +155,7 @@ public class ReaderCore {
 
   private List<ReaderEffect> step(long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    outstanding = false;
-    isLate = false;
-    sendAt = now;
+    request.end(now);
     pendingSince = now;
     unansweredSince = unansweredSince < 0 ? now : unansweredSince;
     describedInThisCall = false;
@@ -172,7 +168,7 @@ public class ReaderCore {
   /** Drops the current request, because the caller no longer waits. */
   public void cancelRead() {
     pendingRead = null;
-    outstanding = false;
+    request.end(RequestState.NEVER);
   }
 
   private void settled() {
@@ -182,7 +178,7 @@ public class ReaderCore {
   }
 
   private void send(long now, List<ReaderEffect> out) {
-    if (pendingRead == null || outstanding || now < sendAt) {
+    if (pendingRead == null || !request.isDue(now)) {
       return;
     }
     int broker = broker(now);
@@ -190,13 +186,11 @@ public class ReaderCore {
       lookUp(now, out);
       return;
     }
-    if (!isLate || broker != askedBroker) {
-      requestId++;
+    if (broker != askedBroker) {
+      request.end(now);
     }
-    isLate = false;
-    outstanding = true;
     askedBroker = broker;
-    sendAt = now + ANSWER_NANOS + MAX_WAIT_MS * 1_000_000L;
+    long requestId = request.send(now + ANSWER_NANOS + MAX_WAIT_MS * 1_000_000L);
     out.add(new ReaderEffect.Send(requestId, broker, request(broker, now)));
   }
 
@@ -254,7 +248,7 @@ public class ReaderCore {
   private void lookUp(long now, List<ReaderEffect> out) {
     if (now >= lookUpAt) {
       lookUpAt = now + LOOK_UP_NANOS;
-      out.add(new ReaderEffect.AskTopic(outstanding));
+      out.add(new ReaderEffect.AskTopic(request.isOpen() && !request.isDue(now)));
     }
   }
 
@@ -275,39 +269,40 @@ public class ReaderCore {
     topicId = id;
     if (moved) {
       preferred = -1;
-      outstanding = false;
-      isLate = false;
-      sendAt = now;
+      request.end(now);
     }
     if (moved || state.partitionEpoch() < newState.partitionEpoch()) {
       state = newState;
     }
-    send(now, out);
+    if (!request.isOpen()) {
+      send(now, out);
+    }
     return out;
   }
 
   /** Handles a replica's answer. Answers to earlier requests are ignored. */
   public List<ReaderEffect> answered(long answeredId, ReplicaResponse response, long now) {
-    if (response instanceof FetchResponse fetch) {
-      return fetched(answeredId, fetch, now);
+    if (!request.awaits(answeredId)) {
+      return List.of();
+    }
+    request.end(now);
+    if (response instanceof FetchResponse fetch
+        && pendingRead instanceof PendingRead.Records asked) {
+      return fetched(asked, fetch, now);
     } else if (response instanceof ListOffsetsResponse list) {
-      return listed(answeredId, list, now);
-    } else if (response instanceof DeleteRecordsResponse deletion) {
-      return deleted(answeredId, deletion, now);
+      return listed(list, now);
+    } else if (response instanceof DeleteRecordsResponse deletion
+        && pendingRead instanceof PendingRead.Deletion asked) {
+      return deleted(asked, deletion, now);
     }
     throw new IllegalArgumentException("unexpected answer " + response);
   }
 
-  private List<ReaderEffect> fetched(long answeredId, FetchResponse answer, long now) {
+  private List<ReaderEffect> fetched(PendingRead.Records records, FetchResponse answer, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (!isAnswer(answeredId) || !(pendingRead instanceof PendingRead.Records records)) {
-      return out;
-    }
     FetchResponse response = records.withoutGap(answer);
-    outstanding = false;
     if (response.error() != ErrorCode.NONE && askedPreferred()) {
       dropPreferred(now);
-      sendAt = now;
       if (response.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
         lookUp(now, out);
       }
@@ -326,7 +321,6 @@ public class ReaderCore {
         } else if (response.preferredReadReplica() >= 0 && !response.records().hasRemaining()) {
           preferred = response.preferredReadReplica();
           preferredUntil = now + PREFERENCE_NANOS;
-          sendAt = now;
           send(now, out);
         } else {
           settled();
@@ -362,15 +356,10 @@ public class ReaderCore {
     unable.add(askedBroker);
     preferred = state.isr().stream().filter(id -> !unable.contains(id)).findFirst().orElse(-1);
     preferredUntil = now + PREFERENCE_NANOS;
-    sendAt = now;
   }
 
-  private List<ReaderEffect> listed(long answeredId, ListOffsetsResponse response, long now) {
+  private List<ReaderEffect> listed(ListOffsetsResponse response, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (!isAnswer(answeredId) || !(pendingRead instanceof PendingRead.Offset)) {
-      return out;
-    }
-    outstanding = false;
     switch (response.error()) {
       case NONE -> {
         settled();
@@ -381,12 +370,9 @@ public class ReaderCore {
     return out;
   }
 
-  private List<ReaderEffect> deleted(long answeredId, DeleteRecordsResponse response, long now) {
+  private List<ReaderEffect> deleted(
+      PendingRead.Deletion deletion, DeleteRecordsResponse response, long now) {
     List<ReaderEffect> out = new ArrayList<>();
-    if (!isAnswer(answeredId) || !(pendingRead instanceof PendingRead.Deletion deletion)) {
-      return out;
-    }
-    outstanding = false;
     switch (response.error()) {
       case NONE -> {
         settled();
@@ -401,10 +387,6 @@ public class ReaderCore {
     return out;
   }
 
-  private boolean isAnswer(long answeredId) {
-    return outstanding && answeredId == requestId;
-  }
-
   private void retryOrFail(ErrorCode error, long now, List<ReaderEffect> out) {
     if (error.isRetriable()) {
       retry(error, now, out);
@@ -416,7 +398,7 @@ public class ReaderCore {
 
   private void retry(ErrorCode error, long now, List<ReaderEffect> out) {
     lastError = error;
-    sendAt = now + BACK_OFF_NANOS;
+    request.retryAt(now + BACK_OFF_NANOS);
     lookUp(now, out);
   }
 
@@ -425,13 +407,8 @@ public class ReaderCore {
     if (pendingRead == null) {
       return out;
     }
-    if (outstanding && now >= sendAt) {
-      outstanding = false;
-      isLate = true;
-
-      if (askedPreferred()) {
-        dropPreferred(now);
-      }
+    if (request.isLate(now) && askedPreferred()) {
+      dropPreferred(now);
     }
     boolean isMissing = state == null && missingSince >= 0;
     if (isMissing && now - Math.max(missingSince, pendingSince) >= MISSING_NANOS) {
@@ -443,7 +420,7 @@ public class ReaderCore {
       complained = true;
       out.add(new ReaderEffect.ReportError(lastFailure()));
     }
-    if (!outstanding || now - unansweredSince >= LATE_NANOS) {
+    if (!request.isOpen() || now - unansweredSince >= LATE_NANOS) {
       lookUp(now, out);
     }
     send(now, out);

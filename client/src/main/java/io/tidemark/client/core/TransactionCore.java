@@ -19,6 +19,8 @@ import io.tidemark.protocol.TransactionRequest.EndTransaction;
 import io.tidemark.protocol.TransactionRequest.InitProducer;
 import io.tidemark.protocol.TransactionResponse;
 import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -60,12 +62,11 @@ public final class TransactionCore {
   /** The error that has ended this producer; null while it works. */
   private Aborted fatal;
 
-  /** The receiver of the outstanding request; null when there is none. */
+  /** The receiver of the last attempt. */
   private CoordinatorLeaders.Leader asked;
 
-  private long requestId;
+  private final RequestState current = new RequestState(new RequestIds(1));
   private int attempts;
-  private long sendAt;
   private long lookUpAt;
   private String lastFailure = "";
 
@@ -108,26 +109,24 @@ public final class TransactionCore {
   }
 
   private void nextRequest() {
-    asked = null;
     attempts = 0;
-    sendAt = 0;
+    current.end(0);
   }
 
   public List<TransactionEffect> described(
       String topic, UUID id, List<PartitionState> partitions, long now) {
     leaders.described(topic, id, partitions);
-    if (asked != null && !asked.equals(leaders.of(requests.peek()))) {
-      asked = null;
-      sendAt = now;
+    if (current.isOpen() && !asked.equals(leaders.of(requests.peek()))) {
+      current.end(now);
     }
     return timePassed(now);
   }
 
   public List<TransactionEffect> answered(long answeredId, Response response, long now) {
-    if (asked == null || answeredId != requestId) {
+    if (!current.awaits(answeredId)) {
       return List.of();
     }
-    asked = null;
+    current.end(now);
     if (response.error() == ErrorCode.NONE) {
       if (response instanceof TransactionResponse.Accepted next) {
         producer =
@@ -153,7 +152,7 @@ public final class TransactionCore {
   private void failed(ErrorCode error, String reason, long now) {
     if (error.isRetriable()) {
       lastFailure = reason;
-      sendAt = now + settings.retryBackoff().toNanos();
+      current.retryAt(now + settings.retryBackoff().toNanos());
     } else if (requests.peek() instanceof GroupRequest
         || error == ErrorCode.TRANSACTION_ABORTABLE) {
       abortBecause(new Aborted(error, reason));
@@ -211,16 +210,12 @@ public final class TransactionCore {
       lookUpAt = now + LOOK_UP_NANOS;
       out.add(new AskTopic(CoordinatorLeaders.topicOf(request)));
     }
-    if (leader == null || now < sendAt) {
+    if (leader == null || !current.isDue(now)) {
       return;
-    }
-    // A repetition keeps the ID, so that a slow coordinator's answer to an earlier attempt counts.
-    if (asked == null) {
-      requestId++;
     }
     asked = leader;
     attempts++;
-    sendAt = now + settings.requestTimeout().toNanos();
+    long requestId = current.send(now + settings.requestTimeout().toNanos());
     out.add(
         request instanceof GroupRequest group
             ? new AskGroup(requestId, leader.broker(), group)
