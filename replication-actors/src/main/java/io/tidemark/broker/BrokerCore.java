@@ -18,6 +18,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.ReplicaNotice;
+import io.tidemark.retry.RequestIds;
 import io.tidemark.version.NeededLevel;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
@@ -68,7 +69,7 @@ public class BrokerCore {
   private final BrokerMetadataCache cluster = new BrokerMetadataCache();
   private final Readiness readiness;
   private MetadataImage image = MetadataImage.EMPTY;
-  private long lastRequestId;
+  private final RequestIds ids = new RequestIds(1);
   private long reportId = -1;
   private long reportAt;
   private long resignAt;
@@ -81,21 +82,17 @@ public class BrokerCore {
     int self = setup.registration().brokerId();
     this.voters = setup.voters();
     this.uuids = setup.uuids();
-    this.lifecycle = new BrokerLifecycle(setup.registration(), this::nextRequestId);
+    this.lifecycle = new BrokerLifecycle(setup.registration(), ids);
     this.views = new ReplicaViews(self, setup.stored(), this::mayTake);
     this.logs = new ReplicaLogs(self);
     this.repairs = new LogRepairs(self, setup.quarantined());
     this.disk = new DiskHealth(self, setup.flushTimeMaxMs() * 1_000_000);
-    this.link = new ControllerLink(this::nextRequestId);
+    this.link = new ControllerLink(ids);
     this.readiness = new Readiness(self, voters);
   }
 
   private int self() {
     return lifecycle.brokerId();
-  }
-
-  private long nextRequestId() {
-    return ++lastRequestId;
   }
 
   /**
@@ -346,7 +343,7 @@ public class BrokerCore {
     boolean isController = link.isReachable() && cluster.controller() == self();
     if (isController && disk.isUnfitForController() && now >= resignAt) {
       resignAt = now + REPORT_AGAIN_NANOS;
-      out.add(new AskController(nextRequestId(), new ResignController(self())));
+      out.add(new AskController(ids.next(), new ResignController(self())));
     }
   }
 
@@ -429,7 +426,7 @@ public class BrokerCore {
           .or(() -> disk.handOver(image, lifecycle.brokerEpoch()))
           .ifPresent(
               report -> {
-                reportId = nextRequestId();
+                reportId = ids.next();
                 reportAt = now + REPORT_AGAIN_NANOS;
                 out.add(new AskController(reportId, report));
               });

@@ -8,11 +8,11 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.retry.RequestIds;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.LongSupplier;
 
 /**
  * A broker's state at the controller (KIP-631): registering → alive → leaving → gone. A pure core.
@@ -36,7 +36,7 @@ final class BrokerLifecycle {
     GONE
   }
 
-  private final LongSupplier ids;
+  private final RequestIds ids;
   private RegisterBroker registration;
   private Phase phase = Phase.REGISTERING;
   private long brokerEpoch = -1;
@@ -46,10 +46,7 @@ final class BrokerLifecycle {
   private List<PartitionId> loaded = List.of();
   private long dueAt;
 
-  /**
-   * @param ids creates a new ID for each request
-   */
-  BrokerLifecycle(RegisterBroker registration, LongSupplier ids) {
+  BrokerLifecycle(RegisterBroker registration, RequestIds ids) {
     this.registration = registration;
     this.ids = ids;
   }
@@ -64,7 +61,7 @@ final class BrokerLifecycle {
     }
     // The controller gives one incarnation one epoch, whichever attempt it answers.
     if (!outstanding || phase != Phase.REGISTERING) {
-      requestId = ids.getAsLong();
+      requestId = ids.next();
     }
     outstanding = true;
     dueAt = now + ANSWER_NANOS;

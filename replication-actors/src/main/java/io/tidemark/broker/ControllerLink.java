@@ -3,11 +3,10 @@ package io.tidemark.broker;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import io.tidemark.retry.InFlightRequests;
+import io.tidemark.retry.InFlightRequests.Call;
+import io.tidemark.retry.RequestIds;
 import java.util.List;
-import java.util.Map;
-import java.util.function.LongSupplier;
 
 /**
  * Forwards requests to the active controller. It repeats a request when the controller has changed,
@@ -34,30 +33,23 @@ final class ControllerLink {
   private static final class Pending {
     private final long token;
     private final ControllerRequest request;
-    private final long expiresAt;
-    private long sendAt;
 
-    /** The last answer that may still change after a retry; null before the first one. */
-    private ControllerResponse last;
+    /** The answer if the time runs out: the last one that a retry could have changed. */
+    private ControllerResponse last = UNANSWERED;
 
-    Pending(long token, ControllerRequest request, long now) {
+    Pending(long token, ControllerRequest request) {
       this.token = token;
       this.request = request;
-      this.expiresAt = now + TIMEOUT_NANOS;
-      this.sendAt = now;
     }
   }
 
-  private final LongSupplier ids;
-  private final Map<Long, Pending> pending = new LinkedHashMap<>();
+  private final InFlightRequests<Pending> pending;
   private final IsrProposals proposals = new IsrProposals();
   private boolean reachable;
 
-  /**
-   * @param ids creates a new ID for each request
-   */
-  ControllerLink(LongSupplier ids) {
-    this.ids = ids;
+  ControllerLink(RequestIds ids) {
+    // The batch of proposals always has room.
+    this.pending = new InFlightRequests<>(ids, MAX_PENDING + 1);
   }
 
   void ask(long token, ControllerRequest request, long now, List<BrokerEffect> out) {
@@ -66,7 +58,7 @@ final class ControllerLink {
       sendProposals(now, out);
       return;
     }
-    Pending asked = new Pending(token, request, now);
+    Pending asked = new Pending(token, request);
     if (pending.size() >= MAX_PENDING) {
       answer(
           asked,
@@ -80,38 +72,34 @@ final class ControllerLink {
   }
 
   private void sendProposals(long now, List<BrokerEffect> out) {
-    proposals.nextBatch().ifPresent(batch -> start(new Pending(PROPOSALS, batch, now), now, out));
+    proposals.nextBatch().ifPresent(batch -> start(new Pending(PROPOSALS, batch), now, out));
   }
 
   private void start(Pending asked, long now, List<BrokerEffect> out) {
-    long id = ids.getAsLong();
-    pending.put(id, asked);
-    send(id, asked, now, out);
+    send(pending.add(asked, now + TIMEOUT_NANOS), now, out);
   }
 
-  private void send(long id, Pending asked, long now, List<BrokerEffect> out) {
+  private void send(Call<Pending> call, long now, List<BrokerEffect> out) {
+    long id = call.state().send(now + (reachable ? ANSWER_NANOS : RETRY_NANOS));
     if (reachable) {
-      out.add(new BrokerEffect.AskController(id, asked.request));
+      out.add(new BrokerEffect.AskController(id, call.value().request));
     }
-
-    asked.sendAt = now + (reachable ? ANSWER_NANOS : RETRY_NANOS);
   }
 
   void answered(long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
-    Pending asked = pending.get(requestId);
-    if (asked == null) {
+    Call<Pending> call = pending.get(requestId);
+    if (call == null) {
       return;
     }
     ErrorCode error = response.error();
     // The controller knows every topic, so a topic that is unknown there will not appear soon.
     boolean isFinal = !error.isRetriable() || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!isFinal) {
-      asked.sendAt = now + RETRY_NANOS;
-      asked.last = response;
+      call.state().retryAt(now + RETRY_NANOS);
+      call.value().last = response;
       return;
     }
-    pending.remove(requestId);
-    answer(asked, response, out);
+    answer(pending.remove(requestId).value(), response, out);
     sendProposals(now, out);
   }
 
@@ -127,21 +115,12 @@ final class ControllerLink {
   void controllerMoved(boolean isReachable, long now, List<BrokerEffect> out) {
     reachable = isReachable;
     if (reachable) {
-      pending.forEach((id, asked) -> send(id, asked, now, out));
+      pending.forEach(call -> send(call, now, out));
     }
   }
 
   void timePassed(long now, List<BrokerEffect> out) {
-    for (Iterator<Map.Entry<Long, Pending>> all = pending.entrySet().iterator(); all.hasNext(); ) {
-      Map.Entry<Long, Pending> entry = all.next();
-      Pending asked = entry.getValue();
-      if (now >= asked.expiresAt) {
-        all.remove();
-        answer(asked, asked.last != null ? asked.last : UNANSWERED, out);
-      } else if (now >= asked.sendAt) {
-        send(entry.getKey(), asked, now, out);
-      }
-    }
+    pending.timePassed(now, call -> send(call, now, out), it -> answer(it, it.last, out));
     sendProposals(now, out);
   }
 

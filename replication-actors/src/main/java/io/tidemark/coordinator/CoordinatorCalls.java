@@ -1,5 +1,7 @@
 package io.tidemark.coordinator;
 
+import static io.tidemark.retry.RequestState.NEVER;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataImage;
@@ -10,10 +12,11 @@ import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
+import io.tidemark.retry.InFlightRequests;
+import io.tidemark.retry.InFlightRequests.Call;
+import io.tidemark.retry.RequestIds;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,18 +32,12 @@ import java.util.function.Supplier;
 public final class CoordinatorCalls {
   private static final long REPEAT_NANOS = 1_000_000_000;
   private static final long TIMEOUT_NANOS = 25_000_000_000L;
-  private static final long NEVER = Long.MAX_VALUE;
 
   /**
    * @param leader the state of the receiver's partition; null for a call that does not go to a
    *     leader
    */
-  private record Call(
-      Request<?> request,
-      Consumer<Response> answer,
-      PartitionState leader,
-      long repeatAt,
-      long deadline) {}
+  private record Question(Request<?> request, Consumer<Response> answer, PartitionState leader) {}
 
   public final int self;
   public MetadataImage image = MetadataImage.EMPTY;
@@ -48,20 +45,19 @@ public final class CoordinatorCalls {
   public long wallClockMs;
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
-  private final Map<Long, Call> calls = new LinkedHashMap<>();
+  private final InFlightRequests<Question> calls;
   private List<CoordinatorRuntimeEffect> effects = new ArrayList<>();
-  private long nextRequestId;
 
   public CoordinatorCalls(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
     this.self = self;
     this.kinds = List.copyOf(kinds);
-    this.nextRequestId = firstRequestId;
+    // A call to the log cannot be refused. The callers limit the requests that cause calls.
+    this.calls = new InFlightRequests<>(new RequestIds(firstRequestId), Integer.MAX_VALUE);
   }
 
   /** Asks the replica that stores a coordinator's log. No message to it is lost. */
   public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
-    long id = nextRequestId++;
-    calls.put(id, new Call(request, ofAny(answer), null, NEVER, NEVER));
+    long id = calls.add(new Question(request, ofAny(answer), null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
@@ -69,28 +65,28 @@ public final class CoordinatorCalls {
    * Asks the controller, a partition's leader or another coordinator. It must be safe to repeat.
    */
   public <A extends Response> void ask(Request<A> request, Consumer<A> answer) {
-    long id = nextRequestId++;
     if (request instanceof ControllerRequest) {
-      send(id, new Call(request, ofAny(answer), null, now + REPEAT_NANOS, now + TIMEOUT_NANOS));
+      send(calls.add(new Question(request, ofAny(answer), null), now + TIMEOUT_NANOS));
       return;
     }
     ReplicaRequest<?> addressed =
         request instanceof ReplicaRequest<?> direct ? direct : toCoordinator(request);
     PartitionState state = addressed == null ? null : image.partition(addressed.partition());
     if (state == null || state.leader() == PartitionState.NO_LEADER) {
-      calls.put(id, new Call(request, ofAny(answer), null, NEVER, now));
+      calls.add(new Question(request, ofAny(answer), null), now);
     } else {
-      send(id, new Call(addressed, ofAny(answer), state, now + REPEAT_NANOS, now + TIMEOUT_NANOS));
+      send(calls.add(new Question(addressed, ofAny(answer), state), now + TIMEOUT_NANOS));
     }
   }
 
-  private void send(long id, Call call) {
-    calls.put(id, call);
+  private void send(Call<Question> call) {
+    long id = call.state().send(now + REPEAT_NANOS);
+    Request<?> request = call.value().request();
     effects.add(
-        call.request() instanceof ControllerRequest control
+        request instanceof ControllerRequest control
             ? new CoordinatorRuntimeEffect.AskController(id, control)
             : new CoordinatorRuntimeEffect.Send(
-                id, call.leader().leader(), (ReplicaRequest<?>) call.request()));
+                id, call.value().leader().leader(), (ReplicaRequest<?>) request));
   }
 
   /** Null while the coordinators' topic does not exist. */
@@ -111,58 +107,46 @@ public final class CoordinatorCalls {
   }
 
   public void answered(long requestId, Response response) {
-    Call call = calls.remove(requestId);
+    Call<Question> call = calls.remove(requestId);
     if (call != null) {
-      call.answer().accept(response);
+      call.value().answer().accept(response);
     }
   }
 
   /** Ends the calls whose time is up or whose receiver no longer leads, and repeats late ones. */
   public void failLostCalls() {
-    for (long id : List.copyOf(calls.keySet())) {
-      Call call = calls.get(id);
-      if (now >= call.deadline() || hasMoved(call)) {
-        fail(id);
-      } else if (now >= call.repeatAt()) {
-        send(
-            id,
-            new Call(
-                call.request(), call.answer(), call.leader(), now + REPEAT_NANOS, call.deadline()));
-      }
-    }
+    calls.forEach(
+        call -> {
+          if (now >= call.deadline() || hasMoved(call.value())) {
+            fail(call);
+          } else if (call.state().isDue(now)) {
+            send(call);
+          }
+        });
   }
 
-  private boolean hasMoved(Call call) {
-    if (call.leader() == null) {
+  private boolean hasMoved(Question asked) {
+    if (asked.leader() == null) {
       return false;
     }
-    PartitionState state = image.partition(partitionOf(call));
-    return state == null || state.leaderEpoch() != call.leader().leaderEpoch();
+    PartitionState state = image.partition(((ReplicaRequest<?>) asked.request()).partition());
+    return state == null || state.leaderEpoch() != asked.leader().leaderEpoch();
   }
 
-  private static PartitionId partitionOf(Call call) {
-    return ((ReplicaRequest<?>) call.request()).partition();
-  }
-
-  private void fail(long id) {
-    answered(
-        id,
-        calls
-            .get(id)
-            .request()
-            .refused(ErrorCode.REQUEST_TIMED_OUT, "the coordinator or the leader does not answer"));
+  private void fail(Call<Question> call) {
+    String reason = "the coordinator or the leader does not answer";
+    answered(call.id(), call.value().request().refused(ErrorCode.REQUEST_TIMED_OUT, reason));
   }
 
   void failAll() {
-    List.copyOf(calls.keySet()).forEach(this::fail);
+    calls.forEach(this::fail);
   }
 
   /** Runs work on another thread. Its result comes back like an answer. */
   @SuppressWarnings("unchecked")
   public <T> void offload(Supplier<T> work, Consumer<T> then) {
-    long id = nextRequestId++;
     Consumer<Response> answer = done -> then.accept((T) ((Offloaded) done).result());
-    calls.put(id, new Call(null, answer, null, NEVER, NEVER));
+    long id = calls.add(new Question(null, answer, null), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new Offloaded(work.get())));
   }
 

@@ -14,6 +14,7 @@ import io.tidemark.replication.FollowerCore.Following;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.RequestIds;
 import java.util.function.Consumer;
 
 /** Follows one leader during one epoch, and suspects it when its answers stop. */
@@ -23,6 +24,7 @@ final class FollowerRole {
   private final QuorumSettings settings;
   private final LogWriter writer;
   private final long committed;
+  private final RequestIds ids;
   private long fetchDeadline;
   private boolean fetched;
   private boolean suspected;
@@ -34,8 +36,8 @@ final class FollowerRole {
 
   FollowerRole(Following who, Voters voters, QuorumSettings settings, Start from) {
     this.core =
-        new FollowerCore(
-            who, settings.replication(), from.writer(), from.committed(), from.firstRequestId());
+        new FollowerCore(who, settings.replication(), from.writer(), from.committed(), from.ids());
+    this.ids = from.ids();
     this.voters = voters;
     this.settings = settings;
     this.writer = from.writer();
@@ -44,9 +46,8 @@ final class FollowerRole {
 
   /**
    * @param committed the highest high watermark that this member has ever known
-   * @param firstRequestId higher than all earlier request IDs of this replica
    */
-  record Start(LogWriter writer, long committed, long firstRequestId) {}
+  record Start(LogWriter writer, long committed, RequestIds ids) {}
 
   void start(QuorumStep step) {
     renew(step);
@@ -59,12 +60,6 @@ final class FollowerRole {
 
   long highWatermark() {
     return core.highWatermark();
-  }
-
-  long nextRequestId() {
-    return snapshot == null
-        ? core.nextRequestId()
-        : Math.max(core.nextRequestId(), snapshot.nextRequestId());
   }
 
   /**
@@ -95,7 +90,7 @@ final class FollowerRole {
   void fetchAnswered(long requestId, FetchResponse response, QuorumStep step) {
     if (core.isAnswerTo(requestId) && response.error() == ErrorCode.SNAPSHOT_NEEDED) {
       renew(step);
-      snapshot = new SnapshotFetch(core.following(), settings, core.nextRequestId());
+      snapshot = new SnapshotFetch(core.following(), settings, ids);
       snapshot.ask(step);
       return;
     }

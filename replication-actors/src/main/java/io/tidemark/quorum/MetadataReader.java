@@ -14,6 +14,8 @@ import io.tidemark.record.RecordBatches;
 import io.tidemark.replication.FollowerCore.Following;
 import io.tidemark.replication.LogWriter;
 import io.tidemark.replication.ReplicaEffect.Send;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -48,10 +50,9 @@ final class MetadataReader {
   private int asked = Roles.NO_NODE;
   private int leader = Roles.NO_NODE;
   private int epoch;
-  private long requestId = FIRST_REQUEST_ID;
-  private boolean outstanding;
+  private final RequestIds ids = new RequestIds(FIRST_REQUEST_ID);
+  private final RequestState fetching = new RequestState(ids);
   private long askedAt;
-  private long deadline;
 
   /**
    * Doubles with each late answer, so that a slow leader is still read. A timely answer resets it.
@@ -105,8 +106,8 @@ final class MetadataReader {
       epoch = leader == Roles.NO_NODE ? 0 : knownEpoch;
       asked = leader == Roles.NO_NODE ? nextVoter() : leader;
       fetch(step);
-    } else if (step.now() >= deadline) {
-      if (outstanding) {
+    } else if (fetching.isDue(step.now())) {
+      if (fetching.isOpen()) {
         leader = Roles.NO_NODE;
         asked = nextVoter();
       }
@@ -136,9 +137,8 @@ final class MetadataReader {
   }
 
   private void abandonRequest() {
-    requestId = snapshot == null ? requestId : snapshot.nextRequestId();
     snapshot = null;
-    outstanding = false;
+    fetching.end(RequestState.NEVER);
   }
 
   private void fetch(QuorumStep step) {
@@ -146,14 +146,13 @@ final class MetadataReader {
     FetchRequest request =
         FetchRequest.reader(
             PartitionId.METADATA, -1, offset, settings.fetchMaxWaitMs(), settings.fetchMaxBytes());
-    step.replicate(out -> out.add(new Send(++requestId, asked, request)));
-    await(step);
+    long id = await(step);
+    step.replicate(out -> out.add(new Send(id, asked, request)));
   }
 
-  private void await(QuorumStep step) {
-    outstanding = true;
+  private long await(QuorumStep step) {
     askedAt = step.now();
-    deadline = askedAt + timeoutFactor * timeoutNanos();
+    return fetching.send(askedAt + timeoutFactor * timeoutNanos());
   }
 
   private long timeoutNanos() {
@@ -163,7 +162,7 @@ final class MetadataReader {
   void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
     if (snapshot != null && snapshot.isAnswerTo(answeredId)) {
       snapshotAnswered((FetchSnapshotResponse) response, step);
-    } else if (snapshot == null && outstanding && answeredId == requestId) {
+    } else if (snapshot == null && fetching.awaits(answeredId)) {
       fetchAnswered((FetchResponse) response, step);
     } else if (active) {
       timeoutFactor = Math.min(2 * timeoutFactor, MAX_TIMEOUT_FACTOR);
@@ -186,7 +185,7 @@ final class MetadataReader {
     epoch = response.currentLeader().leaderEpoch();
     if (error == ErrorCode.SNAPSHOT_NEEDED) {
       Following reader = new Following(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
-      snapshot = new SnapshotFetch(reader, settings, requestId);
+      snapshot = new SnapshotFetch(reader, settings, ids);
       snapshot.ask(step);
       await(step);
     } else if (take(response.records(), step)) {
@@ -233,12 +232,12 @@ final class MetadataReader {
 
   private void backOff(QuorumStep step) {
     abandonRequest();
-    deadline = step.now() + settings.retryBackoffNanos();
+    fetching.retryAt(step.now() + settings.retryBackoffNanos());
   }
 
   long nextDeadline() {
     if (active) {
-      return deadline;
+      return fetching.dueAt();
     }
     return mayRead() ? neededAt() : Long.MAX_VALUE;
   }

@@ -19,6 +19,7 @@ import io.tidemark.protocol.QuorumMessage.VoteRequest;
 import io.tidemark.replication.CommitRule;
 import io.tidemark.replication.FollowerCore.Following;
 import io.tidemark.replication.ReplicaEffect;
+import io.tidemark.retry.RequestIds;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -50,7 +51,7 @@ class Roles {
   private long slowVotersNanos;
 
   private long highWatermark;
-  private long nextRequestId;
+  private final RequestIds ids = new RequestIds(1);
 
   /** The last epoch that was reported as impossible, because its sender repeats the message. */
   private int rejectedEpoch;
@@ -333,8 +334,7 @@ class Roles {
         then -> {
           Following who =
               new Following(PartitionId.METADATA, me.self(), -1, me.directoryId(), leader, epoch);
-          FollowerRole.Start from =
-              new FollowerRole.Start(voteStore.writer(), highWatermark, nextRequestId);
+          FollowerRole.Start from = new FollowerRole.Start(voteStore.writer(), highWatermark, ids);
           following = new FollowerRole(who, voters, settings, from);
           following.start(then);
         });
@@ -392,9 +392,7 @@ class Roles {
     if (leading != null) {
       leading.end(step);
     }
-    if (following != null) {
-      nextRequestId = following.nextRequestId();
-    }
+    if (following != null) {}
     leading = null;
     following = null;
     ballot = null;

@@ -10,6 +10,8 @@ import io.tidemark.record.RecordBatches;
 import io.tidemark.replication.FollowerCore.Following;
 import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaEffect.Send;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.nio.ByteBuffer;
 
 /**
@@ -27,27 +29,21 @@ final class SnapshotFetch {
 
   private final Following who;
   private final QuorumSettings settings;
-  private long requestId;
-  private long deadline;
+  private final RequestState part;
 
   /** The first answer, which identifies the snapshot; null before it. */
   private FetchSnapshotResponse begun;
 
   private ByteBuffer received = ByteBuffer.allocate(0);
 
-  SnapshotFetch(Following who, QuorumSettings settings, long firstRequestId) {
+  SnapshotFetch(Following who, QuorumSettings settings, RequestIds ids) {
     this.who = who;
     this.settings = settings;
-    this.requestId = firstRequestId;
+    this.part = new RequestState(ids);
   }
 
   void ask(QuorumStep step) {
-    requestId++;
-    send(step);
-  }
-
-  private void send(QuorumStep step) {
-    deadline = step.now() + settings.requestTimeoutNanos();
+    long requestId = part.send(step.now() + settings.requestTimeoutNanos());
     FetchSnapshotRequest request =
         new FetchSnapshotRequest(
             who.self(),
@@ -61,11 +57,12 @@ final class SnapshotFetch {
   }
 
   boolean isAnswerTo(long answeredId) {
-    return answeredId == requestId;
+    return part.awaits(answeredId);
   }
 
   /** Returns the complete snapshot, or null if parts are missing. */
   LogSnapshot answered(FetchSnapshotResponse response, QuorumStep step) {
+    part.end(step.now() + settings.retryBackoffNanos());
     boolean isGone =
         response.error() == ErrorCode.SNAPSHOT_NOT_FOUND
             || response.error() == ErrorCode.POSITION_OUT_OF_RANGE;
@@ -73,7 +70,6 @@ final class SnapshotFetch {
       drop();
     }
     if (response.error() != ErrorCode.NONE || !take(response)) {
-      pause(step);
       return null;
     }
     if (received.hasRemaining()) {
@@ -85,20 +81,15 @@ final class SnapshotFetch {
       String message = "rejected a damaged snapshot from broker %d; fetching it again";
       step.replicate(out -> out.add(new Report(true, message.formatted(who.leader()))));
       drop();
-      pause(step);
       return null;
     }
+    part.end(RequestState.NEVER);
     return new LogSnapshot(begun.snapshotEnd(), begun.snapshotEpoch(), begun.voters(), received);
   }
 
   private void drop() {
     begun = null;
     received = ByteBuffer.allocate(0);
-  }
-
-  private void pause(QuorumStep step) {
-    requestId++;
-    deadline = step.now() + settings.retryBackoffNanos();
   }
 
   /**
@@ -146,18 +137,13 @@ final class SnapshotFetch {
         && !response.voters().isEmpty();
   }
 
-  /** Repeats a request without an answer. It keeps its ID, so that a late answer counts. */
   void timePassed(QuorumStep step) {
-    if (step.now() >= deadline) {
-      send(step);
+    if (part.isDue(step.now())) {
+      ask(step);
     }
   }
 
   long nextDeadline() {
-    return deadline;
-  }
-
-  long nextRequestId() {
-    return requestId + 1;
+    return part.dueAt();
   }
 }

@@ -12,6 +12,7 @@ import io.tidemark.replication.ReplicaEffect.ProposeIsr;
 import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.RequestIds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -48,15 +49,16 @@ class InSyncReplicas implements CommitRule {
    */
   private List<IsrMember> members;
 
+  private final RequestIds ids;
   private long requestId;
   private boolean unanswered;
   private long retryAt;
 
-  InSyncReplicas(int self, PartitionView view, ReplicaSettings settings, long firstRequestId) {
+  InSyncReplicas(int self, PartitionView view, ReplicaSettings settings, RequestIds ids) {
     this.self = self;
     this.leaderEpoch = view.state().leaderEpoch();
     this.settings = settings;
-    this.requestId = firstRequestId;
+    this.ids = ids;
     adopt(view);
   }
 
@@ -100,10 +102,6 @@ class InSyncReplicas implements CommitRule {
 
   boolean contains(int replica) {
     return committed.contains(replica);
-  }
-
-  long nextRequestId() {
-    return requestId + 1;
   }
 
   @Override
@@ -310,7 +308,7 @@ class InSyncReplicas implements CommitRule {
 
   private void send(LeaderCore leader, Step step) {
     members = members == null ? membersOf(proposed, leader) : members;
-    requestId++;
+    requestId = ids.next();
     unanswered = true;
     retryAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
     step.add(

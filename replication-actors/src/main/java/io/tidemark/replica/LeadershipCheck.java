@@ -7,6 +7,7 @@ import io.tidemark.replication.LeaderCore;
 import io.tidemark.replication.ReplicaEffect.Send;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.RequestIds;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,25 +43,22 @@ final class LeadershipCheck {
   /** The replicas that have not confirmed in this round, by request ID. */
   private final Map<Long, Integer> questions = new LinkedHashMap<>();
 
-  private long requestId;
+  private final RequestIds ids;
   private long beganAt;
   private long askAgainAt;
   private long expiresAt;
 
-  /**
-   * @param firstRequestId higher than all earlier request IDs of this replica
-   */
   LeadershipCheck(
       LeaderCore leader,
       InSyncReplicas isr,
       SlowFollowers slow,
       ReplicaSettings settings,
-      long firstRequestId) {
+      RequestIds ids) {
     this.leader = leader;
     this.isr = isr;
     this.slow = slow;
     this.settings = settings;
-    this.requestId = firstRequestId;
+    this.ids = ids;
   }
 
   /** Runs {@code answer} when the leadership is confirmed, and refuses the request otherwise. */
@@ -78,7 +76,7 @@ final class LeadershipCheck {
       return;
     }
     covered = waiting.size();
-    isr.electable().forEach(replica -> questions.put(++requestId, replica));
+    isr.electable().forEach(replica -> questions.put(ids.next(), replica));
     beganAt = step.now();
     expiresAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
     ask(step);
@@ -148,11 +146,6 @@ final class LeadershipCheck {
 
   long nextDeadline() {
     return covered == 0 ? Long.MAX_VALUE : Math.min(askAgainAt, expiresAt);
-  }
-
-  /** All lower IDs are already used. */
-  long nextRequestId() {
-    return requestId + 1;
   }
 
   void end(ErrorCode error, Step step) {

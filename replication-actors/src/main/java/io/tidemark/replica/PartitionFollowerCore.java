@@ -129,11 +129,6 @@ final class PartitionFollowerCore implements Role.Active {
     return follower.highWatermark();
   }
 
-  @Override
-  public long nextRequestId() {
-    return follower.nextRequestId();
-  }
-
   FollowerCore follower() {
     return follower;
   }

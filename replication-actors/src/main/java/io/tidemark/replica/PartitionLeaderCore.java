@@ -31,6 +31,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.replication.TokenBucket;
+import io.tidemark.retry.RequestIds;
 import java.util.Objects;
 
 /**
@@ -86,13 +87,13 @@ final class PartitionLeaderCore implements Role.Active {
             from.highWatermark());
     this.parked = new ParkedFollowers(leader, isr, writer, settings);
     this.pendingProduces = new PendingProduces(leader, isr, settings, writer);
-    this.transactions = new PartitionTransactions(pendingProduces, settings, isr.nextRequestId());
+    this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
     this.uploads = from.archive() == null ? null : new Uploads(from.archive(), leader, writer);
     this.logStart = new LogStart(leader, isr, writer, uploads);
     this.ownDisk =
         new LeaderDiskLag(writer, settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS);
     this.hold = new HighWatermarkHold(leader, writer);
-    this.leadership = new LeadershipCheck(leader, isr, slow, settings, isr.nextRequestId());
+    this.leadership = new LeadershipCheck(leader, isr, slow, settings, from.ids());
     for (int replica : view.state().replicas()) {
       if (replica != self) {
         leader.followers().put(replica, FollowerProgress.at(from.now(), isr.contains(replica)));
@@ -105,7 +106,12 @@ final class PartitionLeaderCore implements Role.Active {
    * @param highWatermark the high watermark that this replica knew as a follower
    * @param archive null without an object store
    */
-  record LeaderStart(long highWatermark, TokenBucket throttle, ArchiveSettings archive, long now) {}
+  record LeaderStart(
+      long highWatermark,
+      TokenBucket throttle,
+      ArchiveSettings archive,
+      RequestIds ids,
+      long now) {}
 
   void start(Step step) {
     leader.start(step);
@@ -117,12 +123,6 @@ final class PartitionLeaderCore implements Role.Active {
 
   InSyncReplicas inSyncReplicas() {
     return isr;
-  }
-
-  @Override
-  public long nextRequestId() {
-    return Math.max(
-        isr.nextRequestId(), Math.max(leadership.nextRequestId(), transactions.nextRequestId()));
   }
 
   /** Handles a request for this partition. Every request gets an answer, immediately or later. */

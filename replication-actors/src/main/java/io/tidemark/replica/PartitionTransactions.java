@@ -14,6 +14,7 @@ import io.tidemark.record.TransactionMarker;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.RequestIds;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,16 +55,16 @@ final class PartitionTransactions {
   /** The lowest sequence that each legacy producer has tried, while the log does not know it. */
   private final Map<TransactionalProducer, Integer> firstTried = new LinkedHashMap<>();
 
-  private long nextRequestId;
+  private final RequestIds ids;
   private int waiting;
   private long waitingBytes;
   private long oldestOpen = -1;
   private long reportAt;
 
-  PartitionTransactions(PendingProduces produces, ReplicaSettings settings, long firstRequestId) {
+  PartitionTransactions(PendingProduces produces, ReplicaSettings settings, RequestIds ids) {
     this.produces = produces;
     this.settings = settings;
-    this.nextRequestId = firstRequestId;
+    this.ids = ids;
   }
 
   void produce(Write write, Step step) {
@@ -156,12 +157,13 @@ final class PartitionTransactions {
 
   private Verification ask(ProduceRequest request, Step step) {
     TransactionalProducer producer = request.transaction();
+    long id = ids.next();
     step.add(
         new ReplicaEffect.Verify(
-            nextRequestId, TransactionRequest.AddPartitions.before(producer, request.partition())));
+            id, TransactionRequest.AddPartitions.before(producer, request.partition())));
     long deadline = step.now() + ANSWER_NANOS;
     return new Verification(
-        nextRequestId++,
+        id,
         producer,
         known().markerOf(producer.producerId()).offset(),
         deadline,
@@ -240,10 +242,6 @@ final class PartitionTransactions {
 
   long nextDeadline() {
     return byProducer.isEmpty() ? Long.MAX_VALUE : byProducer.values().iterator().next().deadline();
-  }
-
-  long nextRequestId() {
-    return nextRequestId;
   }
 
   void end(ErrorCode error, String reason, Step step) {

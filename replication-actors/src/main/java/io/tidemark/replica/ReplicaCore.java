@@ -29,6 +29,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.replication.Throttle;
+import io.tidemark.retry.RequestIds;
 import io.tidemark.stream.StreamWalk;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ public class ReplicaCore {
   private PartitionView view;
   private Role role = Idle.UNATTACHED;
   private long highWatermark;
-  private long nextRequestId;
+  private final RequestIds ids = new RequestIds(1);
   private long nextCheckpoint;
   private long truncatedRecords;
   private long refusedBatches;
@@ -273,7 +274,6 @@ public class ReplicaCore {
   private void endRole(String message, Step step) {
     refusedBatches = refusedBatches();
     if (role instanceof Active active) {
-      nextRequestId = Math.max(nextRequestId, active.nextRequestId());
       active.end(currentLeader(), message, step);
     }
     role = Idle.UNATTACHED;
@@ -292,14 +292,14 @@ public class ReplicaCore {
     highWatermark = Math.max(log.startOffset(), Math.min(highWatermark, log.endOffset()));
     PartitionState state = view.state();
     if (state.leader() == self) {
-      InSyncReplicas isr = inSyncReplicas(view, nextRequestId);
+      InSyncReplicas isr = inSyncReplicas(view, ids);
       PartitionLeaderCore leading =
           new PartitionLeaderCore(
               isr,
               slowFollowers(isr),
               settings,
               writer,
-              new LeaderStart(highWatermark, throttle.toFollowers(), archive, step.now()));
+              new LeaderStart(highWatermark, throttle.toFollowers(), archive, ids, step.now()));
       role = leading;
       leading.start(step);
       report("leading from offset " + log.endOffset(), step);
@@ -309,17 +309,13 @@ public class ReplicaCore {
               partition, self, view.brokerEpoch(), null, state.leader(), state.leaderEpoch());
       PartitionFollowerCore following =
           new PartitionFollowerCore(
-              new FollowerCore(who, settings, writer, highWatermark, nextRequestId),
-              writer,
-              throttle,
-              disk);
+              new FollowerCore(who, settings, writer, highWatermark, ids), writer, throttle, disk);
       role = following;
       following.start(view, step);
       report("following broker " + state.leader() + " from offset " + log.endOffset(), step);
     } else if (view.restore().source() != null) {
       RestoringCore restoring =
-          new RestoringCore(
-              view.restore().source(), writer, throttle.restores(), disk, nextRequestId);
+          new RestoringCore(view.restore().source(), writer, throttle.restores(), disk, ids);
       role = restoring;
       restoring.timePassed(step);
     } else {
@@ -333,8 +329,8 @@ public class ReplicaCore {
   }
 
   /** The commit rule that this replica uses as a leader. */
-  InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-    return new InSyncReplicas(self, led, settings, firstRequestId);
+  InSyncReplicas inSyncReplicas(PartitionView led, RequestIds requestIds) {
+    return new InSyncReplicas(self, led, settings, requestIds);
   }
 
   SlowFollowers slowFollowers(InSyncReplicas isr) {

@@ -1,5 +1,7 @@
 package io.tidemark.replica;
 
+import static io.tidemark.retry.RequestState.NEVER;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LogEvent;
 import io.tidemark.protocol.BackupResponse;
@@ -12,6 +14,8 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.retry.Backoff;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.function.Supplier;
 
 /**
@@ -22,12 +26,12 @@ final class RestoringCore implements Role.Active {
 
   private final LogWriter writer;
   private final CatchUpScheduler turns;
-  private final long firstRequestId;
-  private final RestoreState source;
   private final Supplier<ReplicaInput.Disk> disk;
-  private long nextRequestId;
-  private boolean reading;
-  private long readAt;
+  private final RequestState reading;
+
+  /** Null after the first read, which opens it. */
+  private RestoreState source;
+
   private final Backoff pauseMs = new Backoff(50, 2_000);
 
   /** The event that waits for the disk; null for none. */
@@ -43,20 +47,19 @@ final class RestoringCore implements Role.Active {
       LogWriter writer,
       CatchUpScheduler turns,
       Supplier<ReplicaInput.Disk> disk,
-      long firstRequestId) {
+      RequestIds ids) {
     this.source = source;
     this.writer = writer;
     this.turns = turns;
     this.disk = disk;
-    this.firstRequestId = firstRequestId;
-    this.nextRequestId = firstRequestId;
+    this.reading = new RequestState(ids);
   }
 
   void read(ReplicaInput.BackupRead read, Step step) {
-    if (!reading || read.requestId() != nextRequestId - 1) {
+    if (!reading.awaits(read.requestId())) {
       return;
     }
-    reading = false;
+    reading.end(step.now());
     if (read.failure() != null && failed == null) {
       step.add(
           new ReplicaEffect.Report(true, "cannot read the backup, and retries: " + read.failure()));
@@ -67,7 +70,7 @@ final class RestoringCore implements Role.Active {
     complete = failed == null && unwritten == null;
     if (unwritten == null) {
       releaseTurn();
-      readAt = step.now() + pauseMs.next() * ReplicaSettings.NANOS_PER_MS;
+      reading.retryAt(step.now() + pauseMs.next() * ReplicaSettings.NANOS_PER_MS);
     }
     timePassed(step);
   }
@@ -89,30 +92,28 @@ final class RestoringCore implements Role.Active {
       writer.write(unwritten, step);
       unwritten = null;
     }
-    if (mayRead() && step.now() >= readAt) {
-      readAt = turns.opensAt(this, step.now());
-      reading = step.now() >= readAt;
+    if (mayRead() && reading.isDue(step.now())) {
+      reading.retryAt(turns.opensAt(this, step.now()));
       String full = disk.get().refusal();
-      if (reading && full != null) {
-        read(new ReplicaInput.BackupRead(nextRequestId - 1, null, full, false), step);
-      } else if (reading) {
-        RestoreState begins = nextRequestId == firstRequestId ? source : null;
-        step.add(new ReplicaEffect.ReadBackup(nextRequestId++, begins, writer.withInFlight()));
+      if (reading.isDue(step.now()) && full != null) {
+        read(new ReplicaInput.BackupRead(reading.send(NEVER), null, full, false), step);
+      } else if (reading.isDue(step.now())) {
+        step.add(new ReplicaEffect.ReadBackup(reading.send(NEVER), source, writer.withInFlight()));
+        source = null;
       }
     }
   }
 
   /** Only the result of an append is known before it is written. */
   private boolean mayRead() {
-    return !reading
-        && !complete
+    return !complete
         && unwritten == null
         && (!writer.isBusy() || writer.withInFlight().endOffset() > writer.log().endOffset());
   }
 
   @Override
   public long nextDeadline(long now) {
-    return mayRead() ? readAt : Long.MAX_VALUE;
+    return mayRead() ? reading.dueAt() : NEVER;
   }
 
   @Override
@@ -129,11 +130,6 @@ final class RestoringCore implements Role.Active {
   @Override
   public long highWatermark() {
     return writer.log().highWatermark();
-  }
-
-  @Override
-  public long nextRequestId() {
-    return nextRequestId;
   }
 
   void releaseTurn() {

@@ -34,9 +34,6 @@ sealed interface Role {
 
     long highWatermark();
 
-    /** All lower IDs are already used. */
-    long nextRequestId();
-
     /** Fails all waiting requests, so that their senders find the next leader. */
     void end(CurrentLeader next, String reason, Step step);
   }

@@ -1,5 +1,7 @@
 package io.tidemark.replication;
 
+import static io.tidemark.retry.RequestState.NEVER;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.log.LeaderEpochs;
 import io.tidemark.log.LogEvent;
@@ -12,9 +14,12 @@ import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaEffect.Send;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.List;
 import java.util.UUID;
 
@@ -71,9 +76,8 @@ public final class FollowerCore {
   private final ReplicaSettings settings;
   private final LogWriter writer;
   private Phase phase = Phase.BACKING_OFF;
-  private long requestId;
+  private final RequestState request;
   private long readersStayUntil;
-  private long deadline;
   private int waitMs;
   private long highWatermark;
   private long leaderHighWatermark;
@@ -103,8 +107,6 @@ public final class FollowerCore {
   /** The answer to that request, while the append is still in flight. */
   private FetchResponse fetchedAhead;
 
-  private long aheadDeadline;
-
   /** The leader's cleaning pass whose result this follower copies; −1 for none. */
   private long copiedPass = -1;
 
@@ -117,19 +119,16 @@ public final class FollowerCore {
   private String trailerFailure;
   private boolean cleans;
 
-  /**
-   * @param firstRequestId higher than all earlier request IDs of this replica
-   */
   public FollowerCore(
       Following who,
       ReplicaSettings settings,
       LogWriter writer,
       long highWatermark,
-      long firstRequestId) {
+      RequestIds ids) {
     this.who = who;
     this.settings = settings;
     this.writer = writer;
-    this.requestId = firstRequestId;
+    this.request = new RequestState(ids);
     this.waitMs = settings.fetchMaxWaitMs();
     this.highWatermark = highWatermark;
     this.leaderHighWatermark = highWatermark;
@@ -151,11 +150,11 @@ public final class FollowerCore {
     if (!inSync && catchUp == null) {
       catchUp = new CatchUp(throttle);
       // A leader adds only a follower that has fetched recently.
-      deadline = isParked() ? Math.min(deadline, now) : deadline;
+      request.retryAt(isParked() ? Math.min(request.dueAt(), now) : request.dueAt());
     } else if (inSync && catchUp != null) {
       end();
       catchUp = null;
-      deadline = phase == Phase.BACKING_OFF ? now : deadline;
+      request.retryAt(phase == Phase.BACKING_OFF ? now : request.dueAt());
     }
   }
 
@@ -206,19 +205,13 @@ public final class FollowerCore {
     return trailerFailure;
   }
 
-  /** All lower IDs are already used. */
-  public long nextRequestId() {
-    return requestId + 1;
-  }
-
   /** Number of fetched batches that were rejected. */
   public long badBatches() {
     return badBatches;
   }
 
   public boolean isAnswerTo(long answeredId) {
-    return answeredId == requestId
-        && (phase == Phase.FETCHING || phase == Phase.FETCHING_EPOCH_OFFSETS);
+    return request.awaits(answeredId) && phase != Phase.WRITING;
   }
 
   /**
@@ -226,18 +219,19 @@ public final class FollowerCore {
    * flight.
    */
   public boolean awaits(long answeredId) {
-    return isAnswerTo(answeredId) || (answeredId == requestId && fetchingAhead);
+    return request.awaits(answeredId);
   }
 
   public void fetchAnswered(long answeredId, FetchResponse response, Step step) {
-    if (answeredId == requestId && phase == Phase.FETCHING) {
+    if (request.awaits(answeredId) && phase == Phase.FETCHING) {
       answered(response, step);
-    } else if (answeredId == requestId && phase == Phase.WRITING && fetchingAhead) {
+    } else if (request.awaits(answeredId) && phase == Phase.WRITING) {
       fetchedAhead = response;
     }
   }
 
   private void answered(FetchResponse response, Step step) {
+    request.end(NEVER);
     switch (response.error()) {
       case NONE -> {
         if (response.logStartOffset() > response.highWatermark()) {
@@ -261,20 +255,15 @@ public final class FollowerCore {
         }
       }
       case FENCED_LEADER_EPOCH -> fenced();
-      case OFFSET_OUT_OF_RANGE -> {
-        phase = Phase.FETCHING_EPOCH_OFFSETS;
-        requestId++;
-        retriesNext = true;
-        deadline = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
-        int epoch = Math.max(0, writer.log().lastEpoch());
-        step.add(
-            new Send(
-                requestId,
-                who.leader(),
-                new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch)));
-      }
+      case OFFSET_OUT_OF_RANGE -> askForEpochOffsets(step);
       default -> backOff(step.now());
     }
+  }
+
+  private void askForEpochOffsets(Step step) {
+    phase = Phase.FETCHING_EPOCH_OFFSETS;
+    int epoch = Math.max(0, writer.log().lastEpoch());
+    ask(new OffsetsForLeaderEpochRequest(who.partition(), who.leaderEpoch(), epoch), 0, step);
   }
 
   /** Appends the fetched batches. Other work can continue while the valid batches are written. */
@@ -326,7 +315,7 @@ public final class FollowerCore {
       highWatermark = clamp(leaderHighWatermark);
       waitMs = news ? settings.fetchMaxWaitMs() : Math.min(2 * waitMs, settings.idleWaitMaxMs());
       if (!news && mayPark()) {
-        deadline = send(requestId + 1, writer.log(), FetchRequest.PARKED_WAIT_MS, step);
+        send(writer.log(), FetchRequest.PARKED_WAIT_MS, step);
       } else {
         fetch(step);
       }
@@ -338,10 +327,10 @@ public final class FollowerCore {
     end();
     phase = Phase.READING_TRAILER;
     fetchingAhead = false;
-    deadline = Long.MAX_VALUE;
+    long id = request.send(NEVER);
     step.add(
         new ReplicaEffect.ReadTrailer(
-            ++requestId, leaderStart, archived.localStartOffset(), archived.lastRemoteEpoch()));
+            id, leaderStart, archived.localStartOffset(), archived.lastRemoteEpoch()));
   }
 
   /**
@@ -350,7 +339,7 @@ public final class FollowerCore {
    * @param event null if the read has failed
    */
   public void trailerRead(long answeredId, LogEvent event, String failure, Step step) {
-    if (answeredId != requestId || phase != Phase.READING_TRAILER) {
+    if (!request.awaits(answeredId) || phase != Phase.READING_TRAILER) {
       return;
     }
     if (event != null) {
@@ -501,7 +490,7 @@ public final class FollowerCore {
 
   public void offsetsForLeaderEpochAnswered(
       long answeredId, OffsetsForLeaderEpochResponse response, Step step) {
-    if (answeredId != requestId || phase != Phase.FETCHING_EPOCH_OFFSETS) {
+    if (!request.awaits(answeredId) || phase != Phase.FETCHING_EPOCH_OFFSETS) {
       return;
     }
     LogState log = writer.log();
@@ -558,7 +547,7 @@ public final class FollowerCore {
   private void write(LogEvent event, Step step) {
     phase = Phase.WRITING;
     fetchingAhead = false;
-    deadline = Long.MAX_VALUE;
+    request.end(NEVER);
     writer.write(event, step);
   }
 
@@ -575,7 +564,6 @@ public final class FollowerCore {
       return;
     }
     phase = Phase.FETCHING;
-    deadline = aheadDeadline;
     FetchResponse response = fetchedAhead;
     fetchedAhead = null;
     if (response != null) {
@@ -593,7 +581,7 @@ public final class FollowerCore {
     LogState withInFlight = writer.withInFlight();
     if (withInFlight != writer.log() && mayFetchAt(withInFlight, step.now()) <= step.now()) {
       fetchingAhead = true;
-      aheadDeadline = send(requestId + 1, withInFlight, 0, step);
+      send(withInFlight, 0, step);
     }
   }
 
@@ -601,20 +589,15 @@ public final class FollowerCore {
     return Math.max(writer.log().localStartOffset(), Math.min(hw, writer.log().endOffset()));
   }
 
-  /**
-   * Repeats a request without an answer, and ends pauses. A repeated fetch keeps its ID, because it
-   * is for the same log. Otherwise, the answers of a slow leader would always come too late.
-   */
+  /** Ends pauses, and repeats a request without an answer. The log has not changed since. */
   public void timePassed(Step step) {
-    if (step.now() < deadline) {
+    if (step.now() < nextDeadline()) {
       return;
     }
     if (retriesNext && retries != null) {
       retriesNext = false;
-      // A late answer still counts until then, so a slow leader is not asked in vain again and
-      // again.
-      deadline = retries.reserve(who.leader(), step.now());
-      if (step.now() < deadline) {
+      request.retryAt(retries.reserve(who.leader(), step.now()));
+      if (step.now() < nextDeadline()) {
         return;
       }
     }
@@ -622,17 +605,21 @@ public final class FollowerCore {
       waitMs = settings.fetchMaxWaitMs();
       end();
     }
-    fetch(phase == Phase.FETCHING ? requestId : requestId + 1, step);
+    if (phase == Phase.FETCHING_EPOCH_OFFSETS) {
+      fetch(step);
+    } else {
+      attemptFetch(step);
+    }
   }
 
   public long nextDeadline() {
-    return deadline;
+    return phase == Phase.WRITING ? NEVER : request.dueAt();
   }
 
   private void fenced() {
     end();
     phase = Phase.FENCED;
-    deadline = Long.MAX_VALUE;
+    request.end(NEVER);
   }
 
   /**
@@ -643,27 +630,28 @@ public final class FollowerCore {
     phase = Phase.BACKING_OFF;
     failingSince = Math.min(failingSince, now);
     long grown = retries == null ? 0 : Math.min((now - failingSince) / 2, LONGEST_PAUSE_NANOS);
-    deadline = now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS);
+    request.end(now + Math.max(grown, settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS));
     retriesNext = true;
   }
 
   private void fetch(Step step) {
-    fetch(requestId + 1, step);
+    request.end(NEVER);
+    attemptFetch(step);
   }
 
-  private void fetch(long id, Step step) {
+  private void attemptFetch(Step step) {
     fetchingAhead = false;
     long opensAt = mayFetchAt(writer.log(), step.now());
     throttled = opensAt > step.now();
     if (throttled) {
       // While a repetition waits, the late answer to its first attempt still counts.
-      phase = id == requestId ? Phase.FETCHING : Phase.BACKING_OFF;
-      deadline = opensAt;
+      phase = request.isOpen() ? Phase.FETCHING : Phase.BACKING_OFF;
+      request.retryAt(opensAt);
       retriesNext = false;
       return;
     }
     phase = Phase.FETCHING;
-    deadline = send(id, writer.log(), fetchesOffsetsOnly() ? 0 : waitMs, step);
+    send(writer.log(), fetchesOffsetsOnly() ? 0 : waitMs, step);
   }
 
   private long mayFetchAt(LogState withInFlight, long now) {
@@ -679,32 +667,32 @@ public final class FollowerCore {
     return leaderHighWatermark - withInFlight.endOffset();
   }
 
-  /** Returns the time at which the request counts as lost. */
-  private long send(long id, LogState withInFlight, int maxWaitMs, Step step) {
-    requestId = id;
+  private void send(LogState withInFlight, int maxWaitMs, Step step) {
     throttled = false;
-    retriesNext = true;
     parked = maxWaitMs == FetchRequest.PARKED_WAIT_MS;
     int minBytes = parked ? 1 : settings.fetchMinBytes();
-    step.add(
-        new Send(
-            requestId,
-            who.leader(),
-            new FetchRequest(
-                who.self(),
-                who.brokerEpoch(),
-                who.directoryId(),
-                maxWaitMs,
-                readersStayUntil - step.now() > 0 ? 0 : minBytes,
-                who.partition(),
-                who.leaderEpoch(),
-                withInFlight.endOffset(),
-                writer.log().endOffset(),
-                withInFlight.lastEpoch(),
-                writer.log().startOffset(),
-                fetchesOffsetsOnly() ? 0 : settings.fetchMaxBytes(),
-                highWatermark,
-                "")));
-    return step.now() + (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
+    FetchRequest fetch =
+        new FetchRequest(
+            who.self(),
+            who.brokerEpoch(),
+            who.directoryId(),
+            maxWaitMs,
+            readersStayUntil - step.now() > 0 ? 0 : minBytes,
+            who.partition(),
+            who.leaderEpoch(),
+            withInFlight.endOffset(),
+            writer.log().endOffset(),
+            withInFlight.lastEpoch(),
+            writer.log().startOffset(),
+            fetchesOffsetsOnly() ? 0 : settings.fetchMaxBytes(),
+            highWatermark,
+            "");
+    ask(fetch, maxWaitMs, step);
+  }
+
+  private void ask(ReplicaRequest<?> question, int maxWaitMs, Step step) {
+    retriesNext = true;
+    long timeout = (maxWaitMs + settings.requestTimeoutMs()) * ReplicaSettings.NANOS_PER_MS;
+    step.add(new Send(request.send(step.now() + timeout), who.leader(), question));
   }
 }

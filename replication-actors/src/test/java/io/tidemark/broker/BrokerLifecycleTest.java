@@ -13,6 +13,7 @@ import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
+import io.tidemark.retry.RequestIds;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -21,11 +22,10 @@ class BrokerLifecycleTest {
   private static final long SECOND = 1_000_000_000;
   private static final UUID FRESH = new UUID(9, 9);
 
-  private long requests;
   private final RegisterBroker registration =
       BrokerFixtures.registration(
           1, new UUID(1, 1), new UUID(2, 2), null, "127.0.0.1:1", 0, "", 2 << 20, true, List.of());
-  private final BrokerLifecycle broker = new BrokerLifecycle(registration, () -> ++requests);
+  private final BrokerLifecycle broker = new BrokerLifecycle(registration, new RequestIds(1));
 
   private Ask ask(long now) {
     return broker.due(7, now).orElseThrow();

@@ -11,6 +11,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Failed;
 import io.tidemark.protocol.ControllerResponse.PartitionsAltered;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.retry.RequestIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -20,8 +21,7 @@ import org.junit.jupiter.api.Test;
 class ControllerLinkTest {
   private static final long SECOND = 1_000_000_000;
 
-  private long lastId;
-  private final ControllerLink link = new ControllerLink(() -> ++lastId);
+  private final ControllerLink link = new ControllerLink(new RequestIds(1));
   private final List<BrokerEffect> out = new ArrayList<>();
 
   @BeforeEach

@@ -18,6 +18,7 @@ import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaEffect.Send;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.RequestIds;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,7 +34,7 @@ class DamagedOffsetsTest {
           ReplicaSettings.DEFAULT,
           new LogWriter(logWithOneRecord()),
           1,
-          0);
+          new RequestIds(0));
   private final Step step = new Step(0);
   private final List<ReplicaEffect> effects = step.effects();
   private long asked;

@@ -20,6 +20,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaScenario;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
+import io.tidemark.retry.RequestIds;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,7 @@ class OldCopyTest {
             ReplicaSettings.DEFAULT,
             new LogWriter(log),
             highWatermark,
-            0);
+            new RequestIds(0));
     follower.keepCommittedSince(uncleanEpoch);
     follower.start(step);
     follower.fetchAnswered(

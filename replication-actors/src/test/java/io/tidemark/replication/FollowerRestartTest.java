@@ -8,6 +8,7 @@ import io.tidemark.log.LogState;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.replica.ScenarioBatches;
+import io.tidemark.retry.RequestIds;
 import org.junit.jupiter.api.Test;
 
 /** A follower with five records, two of them committed, whose leader's log starts at 20. */
@@ -25,7 +26,7 @@ class FollowerRestartTest {
           ReplicaSettings.DEFAULT,
           writer,
           2,
-          0);
+          new RequestIds(0));
 
   @Test
   void the_end_of_a_cleaning_pass_commits_no_record_of_a_log_that_is_about_to_restart() {

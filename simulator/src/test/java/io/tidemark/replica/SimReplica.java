@@ -7,6 +7,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.replication.LeaderCore;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
+import io.tidemark.retry.RequestIds;
 import java.util.Set;
 
 /**
@@ -34,8 +35,8 @@ public final class SimReplica {
       int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
-      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, firstRequestId) {
+      InSyncReplicas inSyncReplicas(PartitionView led, RequestIds ids) {
+        return new InSyncReplicas(self, led, settings, ids) {
           @Override
           long joinsFrom(LeaderCore leader) {
             return 0;
@@ -50,8 +51,8 @@ public final class SimReplica {
       int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
-      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, firstRequestId) {
+      InSyncReplicas inSyncReplicas(PartitionView led, RequestIds ids) {
+        return new InSyncReplicas(self, led, settings, ids) {
           @Override
           boolean isInMaximalIsr(int replica) {
             return contains(replica);
@@ -66,8 +67,8 @@ public final class SimReplica {
       int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
-      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, firstRequestId) {
+      InSyncReplicas inSyncReplicas(PartitionView led, RequestIds ids) {
+        return new InSyncReplicas(self, led, settings, ids) {
           @Override
           PartitionState answered(long id, ErrorCode error, PartitionState state, long now) {
             PartitionState accepted = super.answered(id, error, state, now);
@@ -86,8 +87,8 @@ public final class SimReplica {
       int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
-      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, firstRequestId) {
+      InSyncReplicas inSyncReplicas(PartitionView led, RequestIds ids) {
+        return new InSyncReplicas(self, led, settings, ids) {
           @Override
           Set<Integer> electable() {
             return Set.of();
@@ -102,8 +103,8 @@ public final class SimReplica {
       int self, PartitionId partition, ReplicaSettings settings, Throttle throttle) {
     return new ReplicaCore(self, partition, settings, throttle) {
       @Override
-      InSyncReplicas inSyncReplicas(PartitionView led, long firstRequestId) {
-        return new InSyncReplicas(self, led, settings, firstRequestId) {
+      InSyncReplicas inSyncReplicas(PartitionView led, RequestIds ids) {
+        return new InSyncReplicas(self, led, settings, ids) {
           @Override
           public boolean isComplete(int replica) {
             return true;
