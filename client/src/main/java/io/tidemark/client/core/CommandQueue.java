@@ -6,6 +6,7 @@ import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.retry.Backoff;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -55,6 +56,14 @@ final class CommandQueue {
 
   private long sendAt;
   private long added;
+
+  /**
+   * To skip timed-out commands, the queue gives up its requests in flight. Without pauses, a stream
+   * of time-outs would let no answer arrive, and so never end.
+   */
+  private final Backoff skips = new Backoff(250_000_000, 8_000_000_000L);
+
+  private long skipAt = Long.MIN_VALUE;
 
   CommandQueue(SessionLink link, long secret, long sessionTimeoutNanos) {
     this.link = link;
@@ -135,6 +144,8 @@ final class CommandQueue {
     SessionResponse response = one.response;
     ErrorCode error = response.error();
     if (error == ErrorCode.NONE) {
+      skips.reset();
+      skipAt = Long.MIN_VALUE;
       heardAt = Math.max(heardAt, one.flight.firstSentAt);
       session = one.flight.request.kind() == Kind.OPEN ? response.position() : session;
       List<ByteBuffer> replies = Parts.split(response.replies());
@@ -190,7 +201,8 @@ final class CommandQueue {
     while (count < numbered && calls.get(count).hasEnded()) {
       count++;
     }
-    if (count > 0) {
+    if (count > 0 && (count >= inFlight || now >= skipAt)) {
+      skipAt = now + skips.next();
       removeFirst(count);
       rewind();
     }

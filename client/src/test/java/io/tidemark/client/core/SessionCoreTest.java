@@ -8,8 +8,11 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionRequest.Kind;
+import io.tidemark.protocol.SessionResponse;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -20,8 +23,13 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
 
   private final SessionCore core =
       new SessionCore(new SessionCore.Setup("counters", -1, 1, 60 * SECOND), this);
-  private final List<SessionRequest> sent = new ArrayList<>();
+  private final Deque<Request> requests = new ArrayDeque<>();
   private final List<String> failures = new ArrayList<>();
+
+  private long now;
+  private int replies;
+
+  private record Request(long id, SessionRequest request, long at) {}
 
   private void described(UUID id) {
     PartitionState state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
@@ -45,7 +53,7 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
 
     assertEquals(
         List.of("topic 'counters' has 1 partitions, but the call is for partition 1"), failures);
-    assertEquals(1, sent.size());
+    assertEquals(1, requests.size());
   }
 
   @Test
@@ -59,9 +67,29 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
     assertTrue(failures.get(0).contains("topic 'counters' was deleted"), failures::toString);
   }
 
+  @Test
+  void commands_succeed_again_after_an_outage_although_older_ones_time_out_faster_than_a_commit() {
+    described(new UUID(1, 1));
+    long tick = SECOND / 10;
+    for (now = 0; now < 20 * SECOND; now += tick) {
+      while (!requests.isEmpty() && requests.peek().at() + 3 * tick <= now) {
+        Request next = requests.remove();
+        if (next.request().kind() == Kind.OPEN || now > 5 * SECOND) {
+          core.answered(
+              next.id(), new SessionResponse(ErrorCode.NONE, 1, "", next.request().calls()), now);
+        }
+      }
+      core.submit(new SessionCall(Kind.COMMANDS, count -> 0, Parts.NONE, 0, 2 * SECOND, this), now);
+      core.timePassed(now);
+      core.flush(now);
+    }
+
+    assertTrue(replies > 140, replies + " of 200 commands have succeeded");
+  }
+
   @Override
   public void send(int broker, long requestId, SessionRequest request) {
-    sent.add(request);
+    requests.add(new Request(requestId, request, now));
   }
 
   @Override
@@ -72,7 +100,7 @@ class SessionCoreTest implements SessionCore.Port, SessionCall.Callback {
 
   @Override
   public void replied(ByteBuffer reply, long position) {
-    throw new AssertionError("no broker has answered");
+    replies++;
   }
 
   @Override
