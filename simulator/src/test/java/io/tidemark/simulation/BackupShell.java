@@ -5,7 +5,6 @@ import static io.tidemark.simulation.Simulation.MS;
 import io.tidemark.archive.ObjectStoreException;
 import io.tidemark.backup.BackupCore;
 import io.tidemark.backup.BackupPort;
-import io.tidemark.backup.BackupSettings;
 import io.tidemark.catalog.Catalogs;
 import io.tidemark.controller.Decision;
 import io.tidemark.metadata.MetadataImage;
@@ -22,8 +21,6 @@ import java.util.function.Function;
 /** The work on backups of an active controller: does what its core wants, as its actor does. */
 final class BackupShell implements BackupPort {
 
-  private static final BackupSettings SETTINGS = new BackupSettings(true, 300, 1_500, 5_000, 40);
-
   private final QuorumShell quorum;
   private final Node node;
   private final Simulation sim;
@@ -34,7 +31,7 @@ final class BackupShell implements BackupPort {
     this.quorum = quorum;
     this.node = quorum.node;
     this.sim = node.sim;
-    this.core = new BackupCore(SETTINGS, this);
+    this.core = new BackupCore(sim.backups.settings(), this);
     tick();
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.archive.MemoryStore;
+import io.tidemark.backup.BackupSettings;
 import io.tidemark.catalog.Catalog;
 import io.tidemark.catalog.Catalogs;
 import io.tidemark.catalog.Cut;
@@ -55,6 +56,10 @@ final class BackupWatch implements Workload {
 
   BackupWatch(Simulation sim) {
     this.sim = sim;
+  }
+
+  BackupSettings settings() {
+    return new BackupSettings(sim.mix.has(Trait.BACKUP), 300, 1_500, 5_000, 40);
   }
 
   /** The store, with its faults or without. */

@@ -58,12 +58,7 @@ final class CleaningFaults {
           if (salt.happens(0.5)) {
             leader.cleanerHangsUntil = sim.now + away + 300 * MS;
           }
-          sim.network.isolate(leader.id, away);
-          for (Node other : sim.nodes()) {
-            if (other != leader && other.isUp()) {
-              faults.seen(other, leader, leader.broker().core().incarnation());
-            }
-          }
+          faults.depose(leader, away);
         });
   }
 

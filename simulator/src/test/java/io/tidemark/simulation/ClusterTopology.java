@@ -136,11 +136,13 @@ record ClusterTopology(
             random.happens(0.2) ? 3 : 1_000,
             Duration.ofMillis(1_500),
             Map.of(),
-            new HealingSettings(
-                Duration.ofMillis(600),
-                Duration.ofMillis(300),
-                Duration.ofMillis(100),
-                Duration.ZERO),
+            !heals
+                ? HealingSettings.DEFAULT
+                : new HealingSettings(
+                    Duration.ofMillis(600),
+                    Duration.ofMillis(300),
+                    Duration.ofMillis(100),
+                    Duration.ZERO),
             mix.has(Trait.UPGRADES) && random.happens(0.3)
                 ? Duration.ofMillis(500)
                 : ControllerSettings.NEVER));
@@ -207,7 +209,9 @@ record ClusterTopology(
       return new TopicSpec(name, 3, 3, 2, false, "unlimited");
     }
     int replicas = random.happens(0.15) ? 2 : Math.min(nodes, 3 + random.below(5) / 4);
-    boolean unclean = mix.has(Trait.ODD) && random.happens(mix.has(Trait.COMPACTION) ? 0.4 : 0.25);
+    boolean unclean =
+        mix.has(Trait.UNCLEAN)
+            || mix.has(Trait.ODD) && random.happens(mix.has(Trait.COMPACTION) ? 0.4 : 0.25);
     int minInsync = unclean && random.happens(0.7) ? 1 : 1 + random.below(Math.min(3, replicas));
     String retention = mix.has(Trait.ODD) && random.happens(0.2) ? "700 ms" : "unlimited";
     return new TopicSpec(

@@ -28,6 +28,7 @@ record Fault(int index, long step, Kind kind, long salt) {
     CUT_BOTH_WAYS,
     ISOLATE,
     ISOLATE_LEADER,
+    DEPOSE_LEADER,
     ISOLATE_CONTROLLER,
     LAG_BEFORE_CRASH,
     LAST_REPLICA_FAILS,

@@ -126,6 +126,7 @@ final class FaultInjector {
             () -> faults.left(node));
       }
       case ISOLATE, ISOLATE_LEADER, ISOLATE_CONTROLLER -> isolate(node);
+      case DEPOSE_LEADER -> faults.depose(node, 400 * MS + duration());
       case FALSE_SUSPICION -> {
         Node by = any();
         if (!by.isUp() || by == node) {
@@ -171,7 +172,7 @@ final class FaultInjector {
   private Node target(Kind kind) {
     Node node =
         switch (kind) {
-          case CRASH_LEADER, ISOLATE_LEADER -> leader();
+          case CRASH_LEADER, ISOLATE_LEADER, DEPOSE_LEADER -> leader();
           case PAUSE -> salt.happens(0.6) ? leader() : any();
           case ISOLATE_CONTROLLER -> controller();
           case WIPE_DISK -> any();

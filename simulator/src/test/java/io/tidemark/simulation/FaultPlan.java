@@ -30,6 +30,7 @@ final class FaultPlan {
           Kind.ISOLATE,
           Kind.ISOLATE_LEADER,
           Kind.ISOLATE_LEADER,
+          Kind.DEPOSE_LEADER,
           Kind.ISOLATE_CONTROLLER,
           Kind.STORM,
           Kind.STORM,
@@ -69,6 +70,14 @@ final class FaultPlan {
           Kind.FAIL_SNAPSHOTS,
           Kind.STRAY_MESSAGE);
 
+  private static final List<Kind> AIMED =
+      List.of(
+          Kind.OVERRULED_CONTROLLER,
+          Kind.LATE_PROPOSAL,
+          Kind.LAG_BEFORE_CRASH,
+          Kind.DEPOSE_LEADER,
+          Kind.DAMAGE_LOG);
+
   /** What makes a broker silent, or only late, and a controller be replaced. */
   private static final List<Kind> SILENCE =
       List.of(
@@ -99,7 +108,8 @@ final class FaultPlan {
     int faults = mix.faults() == 0 ? 0 : 3 + random.below(mix.faults() - 2);
     for (int i = 0; i < faults; i++) {
       long step = 250 + random.below(mix.steps() - 300);
-      plan.add(new Fault(i, step, kind(mix, random), random.next()));
+      Kind kind = kind(mix, random);
+      plan.add(new Fault(i, step, fits(kind, mix) ? kind : Kind.PAUSE, random.next()));
     }
     plan.sort(Comparator.comparingLong(Fault::step));
     List<Fault> numbered = new ArrayList<>();
@@ -107,6 +117,17 @@ final class FaultPlan {
       numbered.add(new Fault(numbered.size(), fault.step(), fault.kind(), fault.salt()));
     }
     return numbered;
+  }
+
+  private static boolean fits(Kind kind, Mix mix) {
+    return switch (kind) {
+      // A lease is only as safe as the monotonic clocks are.
+      case CLOCK_JUMP, CLOCK_DRIFT -> !mix.has(Trait.LEASES);
+      // These wait for the lag time, whose default would make a seed ten times as long.
+      case LAG_BEFORE_CRASH, LAST_REPLICA_FAILS, LEADER_FAILS_DURING_COPY, CLEANED_LOG_DIVERGES ->
+          mix.hasTinyLimits();
+      default -> true;
+    };
   }
 
   private static Kind kind(Mix mix, SeededRandom random) {
@@ -126,14 +147,17 @@ final class FaultPlan {
               Kind.RETURN_FROM_OLD_COPY,
               Kind.FORCED_RECOVERY));
     }
-    if (mix.has(Trait.COMPACTION) && random.happens(0.2)) {
+    if (mix.has(Trait.AIMED) && random.happens(0.7)) {
+      return random.oneOf(AIMED);
+    }
+    if (mix.has(Trait.COMPACTION) && random.happens(mix.has(Trait.UNCLEAN) ? 0.7 : 0.2)) {
       return random.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
     }
+    if (mix.has(Trait.UNCLEAN) && random.happens(0.5)) {
+      return Kind.LAST_REPLICA_FAILS;
+    }
     if (mix.has(Trait.ODD) && random.happens(0.2)) {
-      Kind odd = random.oneOf(ODD);
-      // A lease is only as safe as the monotonic clocks are.
-      boolean breaksClock = odd == Kind.CLOCK_JUMP || odd == Kind.CLOCK_DRIFT;
-      return breaksClock && mix.has(Trait.LEASES) ? Kind.PAUSE : odd;
+      return random.oneOf(ODD);
     }
     return random.oneOf(random.below(10) < mix.rates().disks() ? PROCESS : NETWORK);
   }

@@ -151,6 +151,16 @@ final class Faults {
     }
   }
 
+  /** The others replace it at once, while its clients still reach it. */
+  void depose(Node leader, long nanos) {
+    sim.network.isolate(leader.id, nanos);
+    for (Node other : sim.nodes()) {
+      if (other != leader && other.isUp()) {
+        seen(other, leader, leader.broker().core().incarnation());
+      }
+    }
+  }
+
   void seen(Node by, Node gone, java.util.UUID incarnation) {
     by.broker().peerDied(gone.id, incarnation);
     by.quorum().give(new QuorumInput.Suspected(gone.id));

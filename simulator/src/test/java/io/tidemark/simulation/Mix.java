@@ -46,6 +46,8 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
     add(traits, random.happens(0.15), Trait.ARCHIVE);
     add(traits, random.happens(0.2), Trait.ARCHIVE, Trait.BACKUP);
     add(traits, random.happens(0.8), Trait.ODD);
+    add(traits, random.happens(0.1), Trait.UNCLEAN);
+    add(traits, random.happens(0.1), Trait.AIMED);
     Rates rates =
         random.oneOf(List.of(Rates.USUAL, Rates.USUAL, Rates.HIGH, Rates.LOSSY, Rates.CRASHY));
     return new Mix(steps, 20, rates, traits);

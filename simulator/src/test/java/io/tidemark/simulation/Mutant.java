@@ -18,7 +18,7 @@ enum Mutant {
   /** A voter forgets its vote when its process ends. */
   VOTE_NOT_PERSISTED(DiskMutants.VoteNotPersisted::new),
   /** A quorum leader commits records of older epochs before one of its own. */
-  COMMIT_PREVIOUS_EPOCH(QuorumMutants.CommitPreviousEpoch::new),
+  COMMIT_PREVIOUS_EPOCH(QuorumMutants.CommitPreviousEpoch::new, Profile.AIMED),
   /** A voter no longer stands for election once its removal is in its log. */
   REMOVED_VOTER_STANDS_DOWN(QuorumMutants.RemovedVoterStandsDown::new),
   /** A leader removes voters although too few of the others live. */
@@ -58,13 +58,13 @@ enum Mutant {
   /** A broker does not report that a log has failed. */
   LOG_FAILURE_NOT_REPORTED(BrokerMutants.LogFailureNotReported::new),
   /** A broker removes a damaged log while the controller still counts on it. */
-  DAMAGED_LOG_DELETED_TOO_EARLY(BrokerMutants.DamagedLogDeletedTooEarly::new),
+  DAMAGED_LOG_DELETED_TOO_EARLY(BrokerMutants.DamagedLogDeletedTooEarly::new, Profile.AIMED),
   /** A leader forgets a rejected ISR proposal, although a copy of it may still be accepted. */
-  REFUSED_PROPOSAL_FORGOTTEN(LeaderMutants.ForgetRefusedProposal::new),
+  REFUSED_PROPOSAL_FORGOTTEN(LeaderMutants.ForgetRefusedProposal::new, Profile.AIMED),
   /** A leader answers with its latest offset without asking whether it still leads. */
-  LATEST_OFFSET_UNCONFIRMED(LeaderMutants.AnswerUnconfirmed::new),
+  LATEST_OFFSET_UNCONFIRMED(LeaderMutants.AnswerUnconfirmed::new, Profile.AIMED),
   /** A replica keeps the start of its log, although the new leader has other records before it. */
-  LOG_START_KEPT_AFTER_UNCLEAN_ELECTION(UncleanElectionMutants.KeepLogStart::new),
+  LOG_START_KEPT_AFTER_UNCLEAN_ELECTION(UncleanElectionMutants.KeepLogStart::new, Profile.UNCLEAN),
   /** A leader accepts the marker of a replaced transaction coordinator. */
   OLD_COORDINATOR_ACCEPTED(TransactionMutants.OldCoordinatorAccepted::new, Profile.SCRIPTED),
   /** A late marker ends the next transaction of a client before Kafka 4.0. */
@@ -93,16 +93,17 @@ enum Mutant {
   OPEN_TRANSACTION_FORGOTTEN(
       TransactionMutants.OpenTransactionForgotten::new, Profile.TRANSACTIONS),
   /** A follower that is behind its leader's pass continues at its own end, as in Kafka. */
-  FOLLOWER_GOES_ON(CompactionMutants.FollowerGoesOn::new, Profile.COMPACTION),
+  FOLLOWER_GOES_ON(CompactionMutants.FollowerGoesOn::new, Profile.UNCLEAN_COMPACTION),
   /** A copy continues although the leader has finished another pass. */
-  PASSES_MIXED(CompactionMutants.PassesMixed::new, Profile.COMPACTION),
+  PASSES_MIXED(CompactionMutants.PassesMixed::new, Profile.UNCLEAN_COMPACTION),
   /**
    * A copy counts as whole at the end of the cleaned part, before the markers that the pass has
    * read.
    */
   THRESHOLD_IS_END(CompactionMutants.ThresholdIsEnd::new, Profile.COMPACTED_TRANSACTIONS),
   /** A pass continues after a truncation. */
-  PASS_SURVIVES_TRUNCATION(CompactionMutants.PassSurvivesTruncation::new, Profile.COMPACTION),
+  PASS_SURVIVES_TRUNCATION(
+      CompactionMutants.PassSurvivesTruncation::new, Profile.UNCLEAN_COMPACTION),
   /** A pass includes open transactions. */
   ABOVE_LSO(CompactionMutants.AboveLso::new, Profile.COMPACTED_TRANSACTIONS),
   /** An aborted record replaces older ones. */
@@ -114,9 +115,10 @@ enum Mutant {
   /** A pass stops marking when its map is full. */
   ONE_ROUND_ONLY(CompactionMutants.OneRoundOnly::new, Profile.COMPACTION),
   /** A replica leads with a part of a copy. */
-  HALF_COPY_KEPT(CompactionMutants.HalfCopyKept::new, Profile.COMPACTION),
+  HALF_COPY_KEPT(CompactionMutants.HalfCopyKept::new, Profile.UNCLEAN_COMPACTION),
   /** A truncation keeps the cleaned part, although the records that replaced others are lost. */
-  TRUNCATION_KEEPS_CLEANED(CompactionMutants.TruncationKeepsCleaned::new, Profile.COMPACTION),
+  TRUNCATION_KEEPS_CLEANED(
+      CompactionMutants.TruncationKeepsCleaned::new, Profile.UNCLEAN_COMPACTION),
   /** A new leader continues after the objects of another history. */
   OBJECT_EPOCH_IGNORED(ArchiveMutants.EpochIgnored::new, Profile.ARCHIVE),
   /** An object has records of an open transaction. */
@@ -176,7 +178,7 @@ enum Mutant {
   /** A forced recovery keeps the in-sync replicas that the survivor knew. */
   RECOVERY_TRUSTS_ISR(HealingMutants.RecoveryTrustsIsr::new, Profile.OPERATIONS),
   /** A follower keeps its committed records after an unclean election, too. */
-  UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new),
+  UNCLEAN_EPOCH_FORGOTTEN(HealingMutants.UncleanEpochForgotten::new, Profile.UNCLEAN),
   /** A controller writes a new record when all nodes know it, although the level is not raised. */
   RECORD_BEFORE_LEVEL(UpgradeMutants.RecordBeforeLevel::new, Profile.UPGRADES),
   /** A controller takes the levels of each node for its own. */

@@ -61,6 +61,10 @@ final class PartitionFaults {
     }
     long nanos = (2 * sim.shape.replication().lagTimeMaxMs() + 50) * MS;
     stall(id, ALL, nanos + 50 * MS);
+    if (sim.mix.has(Trait.UNCLEAN)) {
+      // The next leader needs records of its own.
+      cleaning.busyUntil = sim.now + nanos + 2_000 * MS;
+    }
     leader.after(nanos - 20 * MS, Kind.FAULT, "deletion", () -> sim.clients.deleteRecords(id));
     leader.after(
         nanos,

@@ -44,7 +44,7 @@ final class QuorumShell implements ControllerPort, MemberDirectory {
   private MetadataImage image = MetadataImage.EMPTY;
   private boolean stopped;
 
-  /** Null unless it is active in the profile of backups. */
+  /** Null unless it is active. */
   private BackupShell backups;
 
   /** What the invariants saw of it last. */
@@ -198,7 +198,7 @@ final class QuorumShell implements ControllerPort, MemberDirectory {
     if (backups != null) {
       backups.stop();
     }
-    backups = active && sim.mix.has(Trait.BACKUP) ? new BackupShell(this) : null;
+    backups = active ? new BackupShell(this) : null;
   }
 
   @Override
@@ -273,9 +273,7 @@ final class QuorumShell implements ControllerPort, MemberDirectory {
     public void control(ControllerInput input) {
       sim.rules.controllerWaited(controller, ranAt, now());
       ranAt = now();
-      if (input instanceof ControllerInput.Heal && !sim.mix.has(Trait.OPERATIONS)) {
-        return;
-      }
+
       if (input instanceof ControllerInput.Activated it) {
         sim.coverage.count("controller-activated");
         MetadataImage inherited = sim.rules.inherited(it.committed());

@@ -249,6 +249,7 @@ final class Simulation {
     RestoredCluster backup = restored == null ? RestoredCluster.of(this) : null;
     if (backup != null) {
       Simulation other = new Simulation(setup, coverage, backup);
+      other.upgrades.prepareFor(backup.cut().metadata());
       try {
         other.run();
       } catch (Violation broken) {

@@ -24,6 +24,10 @@ enum Trait {
 
   /** Rare things: wiped and full disks, damaged messages, unclean elections, rogue clients. */
   ODD,
+  /** The clients' topics allow unclean elections, and many faults lead to one. */
+  UNCLEAN,
+  /** Many faults strike at the worst moment. */
+  AIMED,
   /** Only faults that make a broker silent or late, and long ones. */
   SILENCE,
   /** Nodes come and go, and an operator forces a recovery: {@link OperationFaults}. */

@@ -50,6 +50,13 @@ final class Upgrades implements Workload {
         : installed.computeIfAbsent(node.id, id -> random.happens(0.4) ? NEW : OLD);
   }
 
+  /** A backup needs a cluster of its own level at least. */
+  void prepareFor(MetadataImage backup) {
+    if (backup.versions().level().number() > OLD.maxLevel()) {
+      sim.nodes().forEach(it -> installed.put(it.id, NEW));
+    }
+  }
+
   void started(Node node) {
     processes.put(node.broker().core().incarnation().getLeastSignificantBits(), node.build);
   }
@@ -70,7 +77,8 @@ final class Upgrades implements Workload {
   }
 
   private void act() {
-    Node node = random.oneOf(sim.nodes());
+    List<Node> old = sim.nodes().stream().filter(it -> it.build == OLD).toList();
+    Node node = random.oneOf(old.isEmpty() || random.happens(0.3) ? sim.nodes() : old);
     int action = random.below(10);
     if (action < 3) {
       sim.clients.askController(
