@@ -12,10 +12,10 @@ final class CleaningFaults {
   private final Simulation sim;
   private final Faults faults;
 
-  /** The partition whose leader fails during the next copy; null for none. */
+  /** The partition whose next copy meets a fault; null for none. */
   private PartitionId copied;
 
-  private Runnable failure;
+  private Runnable duringCopy;
 
   /** The world is not healed before this time, because an unclean election takes long. */
   long busyUntil;
@@ -31,7 +31,7 @@ final class CleaningFaults {
         salt,
         (id, leader) -> {
           copied = id;
-          failure =
+          duringCopy =
               () -> {
                 faults.crash(leader, false, salt);
                 faults.restartAfter(leader, 2_000 * MS);
@@ -39,10 +39,29 @@ final class CleaningFaults {
         });
   }
 
+  /** The leader removes tombstones whose older values a follower has already copied. */
+  boolean leaderCleansDuringCopy(SeededRandom salt) {
+    return leaveFollowersBehind(
+        salt,
+        (id, leader) -> {
+          copied = id;
+          duringCopy =
+              () -> {
+                faults.partitions().stall(id, PartitionFaults.ALL, 700 * MS);
+                for (long ms = 200; ms < 700; ms += 200) {
+                  sim.clients.after(
+                      ms * MS,
+                      "a pass during a copy",
+                      () -> sim.askReplica(0, leader.id, new CompactRequest(id, -1), answer -> {}));
+                }
+              };
+        });
+  }
+
   void copies(ReplicaShell follower) {
     if (follower.partition.equals(copied) && !follower.log.state().isEmpty()) {
       copied = null;
-      sim.scheduler.add(sim.now + 1, Kind.FAULT, 0, "the leader fails during a copy", failure);
+      sim.scheduler.add(sim.now + 1, Kind.FAULT, 0, "a fault during a copy", duringCopy);
     }
   }
 

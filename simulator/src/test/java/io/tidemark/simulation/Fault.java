@@ -49,6 +49,7 @@ record Fault(int index, long step, Kind kind, long salt) {
     FAIL_SNAPSHOTS,
     STRAY_MESSAGE,
     LEADER_FAILS_DURING_COPY,
+    LEADER_CLEANS_DURING_COPY,
     CLEANED_LOG_DIVERGES,
     JOIN,
     DRAIN,
@@ -61,7 +62,9 @@ record Fault(int index, long step, Kind kind, long salt) {
     }
 
     boolean needsCompaction() {
-      return this == LEADER_FAILS_DURING_COPY || this == CLEANED_LOG_DIVERGES;
+      return this == LEADER_FAILS_DURING_COPY
+          || this == LEADER_CLEANS_DURING_COPY
+          || this == CLEANED_LOG_DIVERGES;
     }
 
     String counter() {

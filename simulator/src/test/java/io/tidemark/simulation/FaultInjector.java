@@ -51,6 +51,9 @@ final class FaultInjector {
       case LEADER_FAILS_DURING_COPY -> {
         return faults.partitions().cleaning.leaderFailsDuringCopy(salt);
       }
+      case LEADER_CLEANS_DURING_COPY -> {
+        return faults.partitions().cleaning.leaderCleansDuringCopy(salt);
+      }
       case CLEANED_LOG_DIVERGES -> {
         return faults.partitions().cleaning.cleanedLogDiverges(salt);
       }

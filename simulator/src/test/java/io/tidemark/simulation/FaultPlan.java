@@ -124,7 +124,11 @@ final class FaultPlan {
       // A lease is only as safe as the monotonic clocks are.
       case CLOCK_JUMP, CLOCK_DRIFT -> !mix.has(Trait.LEASES);
       // These wait for the lag time, whose default would make a seed ten times as long.
-      case LAG_BEFORE_CRASH, LAST_REPLICA_FAILS, LEADER_FAILS_DURING_COPY, CLEANED_LOG_DIVERGES ->
+      case LAG_BEFORE_CRASH,
+          LAST_REPLICA_FAILS,
+          LEADER_FAILS_DURING_COPY,
+          LEADER_CLEANS_DURING_COPY,
+          CLEANED_LOG_DIVERGES ->
           mix.hasTinyLimits();
       default -> true;
     };
@@ -151,7 +155,11 @@ final class FaultPlan {
       return random.oneOf(AIMED);
     }
     if (mix.has(Trait.COMPACTION) && random.happens(mix.has(Trait.UNCLEAN) ? 0.7 : 0.2)) {
-      return random.oneOf(List.of(Kind.LEADER_FAILS_DURING_COPY, Kind.CLEANED_LOG_DIVERGES));
+      return random.oneOf(
+          List.of(
+              Kind.LEADER_FAILS_DURING_COPY,
+              Kind.LEADER_CLEANS_DURING_COPY,
+              Kind.CLEANED_LOG_DIVERGES));
     }
     if (mix.has(Trait.UNCLEAN) && random.happens(0.5)) {
       return Kind.LAST_REPLICA_FAILS;

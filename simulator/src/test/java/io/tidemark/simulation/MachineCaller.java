@@ -50,8 +50,6 @@ final class MachineCaller implements SessionCore.Port {
     }
   }
 
-  static final long FOR_EVER = Long.MAX_VALUE;
-
   private final Simulation sim;
   private final MachineWatch watch;
   private final char name;
@@ -67,6 +65,9 @@ final class MachineCaller implements SessionCore.Port {
   /** It does nothing before this time, as in a long pause of its process. */
   long pausedUntil;
 
+  /** Whether its process has ended. */
+  boolean stopped;
+
   /**
    * @param localBroker its reads go there; −1 for the leader
    */
@@ -81,7 +82,7 @@ final class MachineCaller implements SessionCore.Port {
 
   /** Makes random calls until the world is healed. */
   void start(SeededRandom random) {
-    if (sim.faults.isHealed() || pausedUntil == FOR_EVER) {
+    if (sim.faults.isHealed() || stopped) {
       return;
     }
     timeoutNanos = random.oneOf(List.of(300L, 3_000L, 10_000L)) * MS;
@@ -229,10 +230,13 @@ final class MachineCaller implements SessionCore.Port {
   }
 
   private void flush() {
+    if (stopped) {
+      return;
+    }
     if (sim.now >= pausedUntil) {
       core.flush(sim.now);
     }
-    if (!ticking && pausedUntil != FOR_EVER) {
+    if (!ticking) {
       ticking = true;
       sim.clients.after(
           (open > 0 ? 20 : 100) * MS,
@@ -254,7 +258,7 @@ final class MachineCaller implements SessionCore.Port {
         broker,
         request,
         response -> {
-          if (pausedUntil != FOR_EVER) {
+          if (!stopped) {
             core.answered(requestId, (SessionResponse) response, sim.now);
             flush();
           }

@@ -216,7 +216,7 @@ final class MachineWatch implements Workload {
   /** The clients have ended with their nodes. New ones continue with the logs that are left. */
   @Override
   public void quorumRecovered() {
-    callers.forEach(it -> it.pausedUntil = MachineCaller.FOR_EVER);
+    callers.forEach(it -> it.stopped = true);
     callers.clear();
     sim.clients.whenDecided(
         TOPIC,

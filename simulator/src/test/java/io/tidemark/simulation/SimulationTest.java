@@ -41,6 +41,11 @@ class SimulationTest {
   }
 
   @Test
+  void mixed_seeds_violate_nothing_and_meet_restores_recoveries_and_endless_faults() {
+    isWellAndCovers(Profile.MIXED, ExpectedCoverage.of(Profile.MIXED));
+  }
+
+  @Test
   void nodes_that_come_and_go_violate_nothing() {
     isWellAndCovers(Profile.OPERATIONS, OperationFaults.COVERAGE);
   }
@@ -54,7 +59,7 @@ class SimulationTest {
     Coverage coverage = new Coverage();
     coverage.expect(counters);
     for (long seed = 1;
-        seed <= 15 || seed <= 200 && coverage.counts().values().stream().anyMatch(it -> it == 0);
+        seed <= 15 || seed <= 500 && coverage.counts().values().stream().anyMatch(it -> it == 0);
         seed++) {
       isWell(run(seed, profile, Mutant.NONE, coverage));
     }

@@ -72,8 +72,18 @@ final class Upgrades implements Workload {
           if (!sim.faults.isHealed()) {
             act();
             start(ofClients);
+          } else {
+            resumeMoves();
           }
         });
+  }
+
+  /** A request to pause them may still be on its way. */
+  private void resumeMoves() {
+    if (sim.invariants.image().settings().areMovesPaused()) {
+      sim.clients.askController(ControllerRequest.AlterSettings.pauseMoves(false), answer -> {});
+    }
+    sim.clients.after(500 * MS, "are moves paused?", this::resumeMoves);
   }
 
   private void act() {
