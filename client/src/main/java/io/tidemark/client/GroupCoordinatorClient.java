@@ -1,8 +1,6 @@
 package io.tidemark.client;
 
 import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.Failures;
-import io.tidemark.client.internal.NoResponseException;
 import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
@@ -22,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /** Finds the coordinator of a consumer group, and sends requests to it. */
 final class GroupCoordinatorClient {
@@ -53,10 +51,10 @@ final class GroupCoordinatorClient {
 
   /** Fails with {@link GroupException}. */
   <T extends GroupResponse> CompletionStage<T> ask(GroupRequest request, Class<T> answer) {
-    Patience patience = new Patience(retrier.limit());
     return RequestRetrier.orFail(
             retrier.retryUntilFinal(
-                timeout -> askCoordinator(request, timeout, patience),
+                left -> askCoordinator(request, left),
+                ANSWER,
                 response -> !response.error().isRetriable()),
             silence -> new GroupException(silence.error(), request.groupId(), silence.getMessage()))
         .thenCompose(
@@ -73,14 +71,14 @@ final class GroupCoordinatorClient {
             });
   }
 
-  /**
-   * @param timeout time limit: half for finding the coordinator, half for its first answer
-   */
+  /** Sends nothing after the call has ended, because that could undo a later call. */
   private CompletionStage<GroupResponse> askCoordinator(
-      GroupRequest request, Duration timeout, Patience patience) {
-    Duration each = RequestRetrier.least(ANSWER, timeout.dividedBy(2));
+      GroupRequest request, Supplier<Duration> left) {
     return nodes
-        .askAny(TopicDescribed.class, replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo), each)
+        .askAny(
+            TopicDescribed.class,
+            replyTo -> new DescribeTopic(TopicName.GROUPS, replyTo),
+            left.get())
         .thenCompose(
             topic -> {
               List<PartitionState> partitions = topic.partitions();
@@ -91,7 +89,7 @@ final class GroupCoordinatorClient {
                           .get(GroupRequests.partitionFor(request, partitions.size()))
                           .leader();
               String address = topic.brokers().get(leader);
-              return address == null
+              return address == null || left.get().isZero()
                   ? CompletableFuture.completedFuture(
                       new GroupResponse.Failed(
                           ErrorCode.LEADER_NOT_AVAILABLE,
@@ -101,36 +99,8 @@ final class GroupCoordinatorClient {
                           address,
                           GroupAnswered.class,
                           replyTo -> new BrokerMessage.AskGroup(0, request, replyTo),
-                          patience.next(each))
-                      .whenComplete((answered, failure) -> patience.ended(failure))
+                          left.get())
                       .thenApply(GroupAnswered::response);
             });
-  }
-
-  /**
-   * How long the attempts of one call wait for the coordinator. Each attempt waits for a write of
-   * its own, so the time doubles after each timeout, up to the end of the call.
-   */
-  private static final class Patience {
-    private final long until;
-    private volatile Duration last = Duration.ZERO;
-    private volatile Duration needed = Duration.ZERO;
-
-    Patience(Duration limit) {
-      this.until = System.nanoTime() + limit.toNanos();
-    }
-
-    Duration next(Duration usual) {
-      Duration grown = RequestRetrier.least(needed, Duration.ofNanos(until - System.nanoTime()));
-      last = grown.compareTo(usual) > 0 ? grown : usual;
-      return last;
-    }
-
-    void ended(@Nullable Throwable failure) {
-      if (Failures.cause(failure) instanceof NoResponseException silence
-          && silence.error() == ErrorCode.REQUEST_TIMED_OUT) {
-        needed = last.multipliedBy(2);
-      }
-    }
   }
 }

@@ -14,7 +14,6 @@ import io.tidemark.client.internal.ActorTransport;
 import io.tidemark.client.internal.BrokerTransport;
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.NoResponseException;
-import io.tidemark.client.internal.RequestRetrier;
 import io.tidemark.client.internal.SharedLookUps;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
@@ -44,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -412,48 +410,6 @@ class TidemarkClientTest {
 
     assertEquals(Map.of(), get(client.admin().describeGroup("billing")).partitions());
     assertEquals(2, asked.get());
-  }
-
-  @Test
-  void a_commit_succeeds_at_a_coordinator_whose_writes_outlast_the_first_attempt()
-      throws Exception {
-    broker.answering(
-        message -> {
-          if (message instanceof AskGroup ask) {
-            ask.replyTo()
-                .tell(new GroupAnswered(ask.requestId(), new GroupResponse.Done(ErrorCode.NONE)));
-          }
-        });
-    ClusterNodes nodes =
-        new ClusterNodes(withWritesOf(Duration.ofSeconds(8)), List.of(broker.address()));
-    var coordinator = new GroupCoordinatorClient(nodes, new RequestRetrier(nodes, LONG_TIMEOUT));
-
-    get(coordinator.commit("billing", List.of()));
-  }
-
-  /** A request to a coordinator times out at once if its limit is shorter than a write. */
-  private static BrokerTransport withWritesOf(Duration write) {
-    BrokerTransport real = new ActorTransport(kit.system());
-    return new BrokerTransport() {
-      @Override
-      public <T> CompletionStage<Object> ask(
-          String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
-        return question.apply(kit.system().ignoreRef()) instanceof AskGroup
-                && timeout.compareTo(write) < 0
-            ? CompletableFuture.failedFuture(new TimeoutException())
-            : real.ask(address, question, timeout);
-      }
-
-      @Override
-      public void tell(String address, BrokerMessage message) {
-        real.tell(address, message);
-      }
-
-      @Override
-      public void tellReplica(String address, ReplicaMessage.Ask ask) {
-        real.tellReplica(address, ask);
-      }
-    };
   }
 
   @Test

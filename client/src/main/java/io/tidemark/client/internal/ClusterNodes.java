@@ -26,8 +26,10 @@ public final class ClusterNodes {
   /** How long other brokers are preferred to one that did not answer. */
   private static final long SILENCE_NANOS = 10_000_000_000L;
 
-  /** Long enough for any broker that can answer. */
-  private static final Duration DESCRIBE = Duration.ofSeconds(2);
+  /** Another broker is asked after this time without an answer. A later answer still counts. */
+  private static final long LATE_NANOS = 2_000_000_000;
+
+  private static final Duration DESCRIBE = Duration.ofSeconds(30);
 
   private static final String NOT_READY =
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
@@ -36,7 +38,10 @@ public final class ClusterNodes {
 
   private final List<String> bootstrap;
   private final AtomicInteger next = new AtomicInteger();
+
+  /** In the future for a broker whose answer is not late yet. */
   private final Map<String, Long> silentSince = new ConcurrentHashMap<>();
+
   private final SeenEpochs epochs = new SeenEpochs();
   private final SharedLookUps shared = new SharedLookUps();
   private final PacedLookUps paced;
@@ -59,7 +64,7 @@ public final class ClusterNodes {
     this.bootstrap = List.copyOf(bootstrap);
     this.paced =
         new PacedLookUps(
-            topic -> lookUp(topic, this.bootstrap.size()),
+            topic -> lookUp(topic, this.bootstrap.size(), new CompletableFuture<>()),
             nanos -> CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
   }
 
@@ -123,10 +128,18 @@ public final class ClusterNodes {
         .thenAccept(replyTo::tell);
   }
 
-  private CompletionStage<TopicDescribed> lookUp(String topic, int brokers) {
-    CompletionStage<TopicDescribed> found =
-        askAny(TopicDescribed.class, requester -> new DescribeTopic(topic, requester), DESCRIBE);
-    return brokers > 1 ? found.exceptionallyCompose(failure -> lookUp(topic, brokers - 1)) : found;
+  private CompletionStage<TopicDescribed> lookUp(
+      String topic, int brokers, CompletableFuture<TopicDescribed> found) {
+    if (brokers > 0 && !found.isDone()) {
+      var answer = askAny(TopicDescribed.class, it -> new DescribeTopic(topic, it), DESCRIBE);
+      answer.thenAccept(found::complete);
+      answer
+          .toCompletableFuture()
+          .copy()
+          .orTimeout(LATE_NANOS, TimeUnit.NANOSECONDS)
+          .exceptionallyCompose(failure -> lookUp(topic, brokers - 1, found));
+    }
+    return found;
   }
 
   public <T> CompletionStage<T> askAny(
@@ -139,12 +152,12 @@ public final class ClusterNodes {
       Class<T> answer,
       Function<ActorRef<T>, BrokerMessage> question,
       Duration timeout) {
+    silentSince.putIfAbsent(address, System.nanoTime() + Math.min(LATE_NANOS, timeout.toNanos()));
     return transport
         .ask(address, question, timeout)
         .handle(
             (answered, failure) -> {
               if (Failures.cause(failure) instanceof TimeoutException) {
-                silentSince.put(address, System.nanoTime());
                 return CompletableFuture.<T>failedFuture(
                     new NoResponseException(
                         ErrorCode.REQUEST_TIMED_OUT,
@@ -187,7 +200,7 @@ public final class ClusterNodes {
     silentSince.values().removeIf(since -> now - since >= SILENCE_NANOS);
     for (int i = 0; i < bootstrap.size(); i++) {
       String address = turn();
-      if (!silentSince.containsKey(address)) {
+      if (silentSince.getOrDefault(address, now + 1) - now > 0) {
         return address;
       }
     }

@@ -10,12 +10,19 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
-/** Repeats a request, also at other brokers, until it gets a final answer or the time is up. */
+/**
+ * Repeats a request, also at other brokers, until it gets a final answer or the time is up. Earlier
+ * attempts stay open, and the first final answer counts.
+ */
 public final class RequestRetrier {
   private static final long PAUSE_MS = 50;
 
-  /** Limits the time for one attempt, so that a silent broker leaves time for others. */
+  /** Longer than a broker takes for any answer. It bounds the number of open attempts. */
+  private static final long MAX_OPEN_NANOS = 60_000_000_000L;
+
+  /** So that a silent broker leaves time for others. */
   private static final int LEAST_ATTEMPTS = 3;
 
   private static final Executor LATER =
@@ -36,25 +43,18 @@ public final class RequestRetrier {
    * Asks one broker after the other. Use it only for requests that are safe to repeat. Fails with
    * {@link NoResponseException} when no broker answers.
    *
-   * @param attemptTimeout time limit for each attempt
+   * @param repeatAfter how long an attempt is awaited before the next one begins
    * @param isFinal whether an answer is final; when the time is up, the last answer is returned
    *     even if it is not
    */
   public <T> CompletionStage<T> any(
       Class<T> answer,
       Function<ActorRef<T>, BrokerMessage> question,
-      Duration attemptTimeout,
+      Duration repeatAfter,
       Predicate<T> isFinal) {
-    long until = System.nanoTime() + limit.toNanos();
-    return again(
-            left -> nodes.askAny(answer, question, least(attemptTimeout, left)), isFinal, until)
+    return retryUntilFinal(left -> nodes.askAny(answer, question, left.get()), repeatAfter, isFinal)
         .exceptionallyCompose(
             failure -> CompletableFuture.failedFuture(withTimeoutDetails(Failures.cause(failure))));
-  }
-
-  /** For one request with all its retries. */
-  public Duration limit() {
-    return limit;
   }
 
   public static Duration least(Duration one, Duration other) {
@@ -75,34 +75,60 @@ public final class RequestRetrier {
    * Repeats the request until it has a final answer, or fails with something other than {@link
    * NoResponseException}.
    *
-   * @param attempt receives its time limit
+   * @param attempt can ask how long it may still wait. That is zero once the call has ended
    */
   public <T> CompletionStage<T> retryUntilFinal(
-      Function<Duration, CompletionStage<T>> attempt, Predicate<T> isFinal) {
-    return again(attempt, isFinal, System.nanoTime() + limit.toNanos());
+      Function<Supplier<Duration>, CompletionStage<T>> attempt,
+      Duration repeatAfter,
+      Predicate<T> isFinal) {
+    long repeatNanos = least(repeatAfter, limit.dividedBy(LEAST_ATTEMPTS)).toNanos();
+    CompletableFuture<T> result = new CompletableFuture<>();
+    new Call<>(attempt, isFinal, repeatNanos, System.nanoTime() + limit.toNanos(), result).send();
+    return result;
   }
 
-  private <T> CompletionStage<T> again(
-      Function<Duration, CompletionStage<T>> attempt, Predicate<T> isFinal, long until) {
-    Duration left = Duration.ofNanos(Math.max(1, until - System.nanoTime()));
-    return attempt
-        .apply(least(limit.dividedBy(LEAST_ATTEMPTS), left))
-        .<CompletionStage<T>>handle(
-            (answer, failure) -> {
-              boolean isDone =
-                  failure == null
-                      ? isFinal.test(answer)
-                      : !(Failures.cause(failure) instanceof NoResponseException);
-              boolean isLate = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PAUSE_MS) >= until;
-              if (!isDone && !isLate) {
-                return CompletableFuture.supplyAsync(() -> null, LATER)
-                    .thenCompose(paused -> again(attempt, isFinal, until));
-              }
-              return failure == null
-                  ? CompletableFuture.completedFuture(answer)
-                  : CompletableFuture.failedFuture(Failures.cause(failure));
-            })
-        .thenCompose(Function.identity());
+  private record Call<T>(
+      Function<Supplier<Duration>, CompletionStage<T>> attempt,
+      Predicate<T> isFinal,
+      long repeatNanos,
+      long until,
+      CompletableFuture<T> result) {
+
+    Duration left() {
+      long nanos = Math.max(1, Math.min(MAX_OPEN_NANOS, until - System.nanoTime()));
+      return Duration.ofNanos(result.isDone() ? 0 : nanos);
+    }
+
+    void send() {
+      if (result.isDone()) {
+        return;
+      }
+      // The time-out completes a copy, so that a later answer is still handled.
+      attempt
+          .apply(this::left)
+          .handle(this::answered)
+          .toCompletableFuture()
+          .copy()
+          .completeOnTimeout(false, repeatNanos, TimeUnit.NANOSECONDS)
+          .thenCompose(
+              ended ->
+                  ended
+                      ? CompletableFuture.<Void>completedFuture(null)
+                      : CompletableFuture.runAsync(this::send, LATER))
+          .handle((sent, failure) -> failure != null && result.completeExceptionally(failure));
+    }
+
+    /** Returns whether the call has ended. */
+    boolean answered(T answer, Throwable failure) {
+      boolean isLate = left().toMillis() < PAUSE_MS;
+      if (failure == null && (isLate || isFinal.test(answer))) {
+        result.complete(answer);
+      } else if (failure != null
+          && (isLate || !(Failures.cause(failure) instanceof NoResponseException))) {
+        result.completeExceptionally(Failures.cause(failure));
+      }
+      return result.isDone();
+    }
   }
 
   /** Passes other failures on, but converts {@link NoResponseException} for the caller. */

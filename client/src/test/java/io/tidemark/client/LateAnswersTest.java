@@ -1,0 +1,86 @@
+package io.tidemark.client;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import akka.actor.testkit.typed.javadsl.TestInbox;
+import akka.actor.typed.ActorRef;
+import io.tidemark.client.internal.BrokerTransport;
+import io.tidemark.client.internal.ClusterNodes;
+import io.tidemark.client.internal.RequestRetrier;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.GroupResponse;
+import io.tidemark.wire.BrokerMessage;
+import io.tidemark.wire.BrokerMessage.GroupAnswered;
+import io.tidemark.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.wire.ReplicaMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Brokers answer a request only after the client has begun its next attempt. */
+class LateAnswersTest implements BrokerTransport {
+  private static final PartitionState LED =
+      new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false);
+  private static final TopicDescribed TOPIC =
+      new TopicDescribed(
+          ErrorCode.NONE, "orders", null, 0, List.of(LED), Map.of(1, "a:1"), List.of(1), 1);
+
+  private final BlockingQueue<CompletableFuture<Object>> asked = new LinkedBlockingQueue<>();
+  private final ClusterNodes nodes = new ClusterNodes(this, List.of("a:1", "b:1"));
+
+  @Test
+  void a_late_description_of_a_topic_counts() throws Exception {
+    TestInbox<TopicDescribed> reader = TestInbox.create();
+    nodes.describe("orders", reader.getRef());
+    var first = next();
+    assertNotNull(next());
+
+    first.complete(TOPIC);
+
+    assertEquals(List.of(TOPIC), reader.getAllReceived());
+  }
+
+  @Test
+  void a_late_answer_ends_a_commit_and_no_other_attempt_commits_afterwards() throws Exception {
+    var retrier = new RequestRetrier(nodes, Duration.ofMinutes(1));
+    var commit = new GroupCoordinatorClient(nodes, retrier).commit("billing", List.of());
+    next().complete(TOPIC);
+    var firstCommit = next();
+    var secondLookUp = next();
+
+    firstCommit.complete(new GroupAnswered(0, new GroupResponse.Done(ErrorCode.NONE)));
+    commit.toCompletableFuture().get(10, SECONDS);
+    secondLookUp.complete(TOPIC);
+
+    assertNull(asked.poll());
+  }
+
+  private CompletableFuture<Object> next() throws InterruptedException {
+    return asked.poll(30, SECONDS);
+  }
+
+  @Override
+  public <T> CompletionStage<Object> ask(
+      String address, Function<ActorRef<T>, BrokerMessage> question, Duration timeout) {
+    var answer = new CompletableFuture<>().orTimeout(timeout.toNanos(), NANOSECONDS);
+    asked.add(answer);
+    return answer;
+  }
+
+  @Override
+  public void tell(String address, BrokerMessage message) {}
+
+  @Override
+  public void tellReplica(String address, ReplicaMessage.Ask ask) {}
+}
