@@ -273,7 +273,7 @@ final class ContinuousBackup {
                 + cut.metadata().nameOf(missing.get(0)),
             total - missing.size(),
             total);
-    rounds.ask(
+    rounds.askOnce(
         asked.stream()
             .map(
                 it ->

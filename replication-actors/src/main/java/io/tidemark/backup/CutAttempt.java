@@ -113,7 +113,7 @@ final class CutAttempt {
 
   private void ask(Kind kind, Consumer<List<BackupResponse>> done) {
     long holdMs = settings.roundMs(partitions.size());
-    rounds.ask(
+    rounds.askOnce(
         partitions.stream().map(it -> Rounds.Question.toLeader(it, image, kind, holdMs)).toList(),
         BackupResponse.class,
         timeoutMs,

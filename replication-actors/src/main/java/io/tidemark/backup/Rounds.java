@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 
 /** Asks many replicas at once, and collects their answers. */
 final class Rounds {
+  private static final int ATTEMPTS = 25;
 
   /**
    * @param broker −1 for a partition without a leader
@@ -34,7 +35,10 @@ final class Rounds {
     private final Class<A> type;
     private final Consumer<List<A>> done;
     private final List<A> answers;
-    private final long deadline;
+    private final MetadataImage image = port.image();
+    private final long timeoutMs;
+    private long deadline;
+    private int attemptsLeft;
     private int missing;
 
     Round(List<Question> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
@@ -43,7 +47,30 @@ final class Rounds {
       this.done = done;
       this.answers = new ArrayList<>(Collections.nCopies(questions.size(), null));
       this.missing = questions.size();
-      this.deadline = port.nowMs() + timeoutMs;
+      this.timeoutMs = timeoutMs;
+    }
+
+    /** Each question keeps its ID, so that the answer to any attempt counts. */
+    void send() {
+      attemptsLeft--;
+      deadline = port.nowMs() + timeoutMs;
+      for (int i = 0; i < questions.size(); i++) {
+        Question it = questions.get(i);
+        if (it.broker() == PartitionState.NO_LEADER) {
+          answered(
+              firstId + i,
+              it.request().refused(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
+        } else if (answers.get(i) == null) {
+          port.send(it.broker(), firstId + i, it.request());
+        }
+      }
+    }
+
+    /** With other brokers or partitions, the questions may have the wrong receivers. */
+    boolean mayRepeat() {
+      return attemptsLeft > 0
+          && image.brokers().equals(port.image().brokers())
+          && image.partitions().equals(port.image().partitions());
     }
 
     void answered(long requestId, ReplicaResponse response) {
@@ -73,21 +100,26 @@ final class Rounds {
   }
 
   /**
+   * Repeats the questions without an answer after each time-out.
+   *
    * @param done gets an answer for each question, in their order. A missing one is an error
    */
   <A extends ReplicaResponse> void ask(
       List<Question> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
-    Round<A> round = new Round<>(questions, type, timeoutMs, done);
+    start(new Round<>(questions, type, timeoutMs, done), ATTEMPTS);
+  }
+
+  /** For questions whose late answers are useless, such as those of a hold. */
+  <A extends ReplicaResponse> void askOnce(
+      List<Question> questions, Class<A> type, long timeoutMs, Consumer<List<A>> done) {
+    start(new Round<>(questions, type, timeoutMs, done), 1);
+  }
+
+  private void start(Round<?> round, int attempts) {
+    nextRequestId += round.questions.size();
     rounds.add(round);
-    for (Question question : questions) {
-      long id = nextRequestId++;
-      if (question.broker() == PartitionState.NO_LEADER) {
-        round.answered(
-            id, question.request().refused(ErrorCode.LEADER_NOT_AVAILABLE, "it has no leader"));
-      } else {
-        port.send(question.broker(), id, question.request());
-      }
-    }
+    round.attemptsLeft = attempts;
+    round.send();
     endRounds();
   }
 
@@ -99,7 +131,10 @@ final class Rounds {
   /** Ends those that have all answers, or whose time is up. */
   void endRounds() {
     for (Round<?> round : List.copyOf(rounds)) {
-      if ((round.missing == 0 || port.nowMs() >= round.deadline) && rounds.remove(round)) {
+      boolean isLate = round.missing > 0 && port.nowMs() >= round.deadline;
+      if (isLate && round.mayRepeat()) {
+        round.send();
+      } else if ((round.missing == 0 || isLate) && rounds.remove(round)) {
         round.end();
       }
     }

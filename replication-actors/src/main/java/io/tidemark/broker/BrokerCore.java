@@ -19,6 +19,7 @@ import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.PartitionView;
 import io.tidemark.replica.ReplicaNotice;
 import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import io.tidemark.version.NeededLevel;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.BrokerMessage.TopicsListed;
@@ -70,8 +71,8 @@ public class BrokerCore {
   private final Readiness readiness;
   private MetadataImage image = MetadataImage.EMPTY;
   private final RequestIds ids = new RequestIds(1);
-  private long reportId = -1;
-  private long reportAt;
+  private final RequestState reporting = new RequestState(ids);
+  private ControllerRequest lastReport;
   private long resignAt;
   private long createInternalAt;
   private boolean leaves;
@@ -228,15 +229,15 @@ public class BrokerCore {
     link.controllerMoved(moved.reachable(), now, out);
     if (moved.reachable()) {
       lifecycle.askAgain(now);
-      reportAt = now;
+      reporting.retryAt(now);
       timePassed(now, out);
     }
   }
 
   private void answered(
       long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
-    if (requestId == reportId) {
-      reportAt = now + ASK_AGAIN_NANOS;
+    if (reporting.awaits(requestId)) {
+      reporting.end(now + ASK_AGAIN_NANOS);
       return;
     }
     if (!lifecycle.awaits(requestId)) {
@@ -420,15 +421,17 @@ public class BrokerCore {
 
   /** Compares the replicas with the metadata, so that lost or outdated reports are repeated. */
   private void reportReplicas(long now, List<BrokerEffect> out) {
-    if (now >= reportAt && link.isReachable() && lifecycle.brokerEpoch() >= 0) {
+    if (reporting.isDue(now) && link.isReachable() && lifecycle.brokerEpoch() >= 0) {
       logs.unreported(image, lifecycle.brokerEpoch(), repairs, disk)
           .map(ControllerRequest.class::cast)
           .or(() -> disk.handOver(image, lifecycle.brokerEpoch()))
           .ifPresent(
               report -> {
-                reportId = ids.next();
-                reportAt = now + REPORT_AGAIN_NANOS;
-                out.add(new AskController(reportId, report));
+                if (!report.equals(lastReport)) {
+                  reporting.end(now);
+                }
+                lastReport = report;
+                out.add(new AskController(reporting.send(now + REPORT_AGAIN_NANOS), report));
               });
     }
   }

@@ -9,6 +9,7 @@ import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +18,8 @@ import java.util.UUID;
 /**
  * A broker's state at the controller (KIP-631): registering → alive → leaving → gone. A pure core.
  *
- * <p>Invariant: at most one request is outstanding. After a timeout, a heartbeat is abandoned, and
- * a registration is repeated with its ID, so that a late answer counts (ADR 18).
+ * <p>Invariant: at most one request is outstanding. The answer to any of its attempts counts: the
+ * controller gives one incarnation one epoch, and a heartbeat grants no lease.
  */
 final class BrokerLifecycle {
   static final long HEARTBEAT_NANOS = 400_000_000;
@@ -36,19 +37,16 @@ final class BrokerLifecycle {
     GONE
   }
 
-  private final RequestIds ids;
+  private final RequestState request;
   private RegisterBroker registration;
   private Phase phase = Phase.REGISTERING;
   private long brokerEpoch = -1;
   private boolean leaveRequested;
-  private long requestId = -1;
-  private boolean outstanding;
   private List<PartitionId> loaded = List.of();
-  private long dueAt;
 
   BrokerLifecycle(RegisterBroker registration, RequestIds ids) {
     this.registration = registration;
-    this.ids = ids;
+    this.request = new RequestState(ids);
   }
 
   /** A request with the ID that its answer must have. */
@@ -56,18 +54,12 @@ final class BrokerLifecycle {
 
   /** The request to send now, if any. */
   Optional<Ask> due(long metadataOffset, long now) {
-    if (phase == Phase.GONE || now < dueAt) {
+    if (phase == Phase.GONE || !request.isDue(now)) {
       return Optional.empty();
     }
-    // The controller gives one incarnation one epoch, whichever attempt it answers.
-    if (!outstanding || phase != Phase.REGISTERING) {
-      requestId = ids.next();
-    }
-    outstanding = true;
-    dueAt = now + ANSWER_NANOS;
     return Optional.of(
         new Ask(
-            requestId,
+            request.send(now + ANSWER_NANOS),
             phase == Phase.REGISTERING
                 ? registration.at(metadataOffset)
                 : new Heartbeat(
@@ -89,20 +81,16 @@ final class BrokerLifecycle {
     if (!awaits(answeredId)) {
       return;
     }
-    outstanding = false;
-    dueAt = now + (response.error() == ErrorCode.NONE ? HEARTBEAT_NANOS : RETRY_NANOS);
+    request.retryAt(now + RETRY_NANOS);
     if (response instanceof BrokerRegistered registered && registered.error() == ErrorCode.NONE) {
       brokerEpoch = registered.brokerEpoch();
       phase = leaveRequested ? Phase.LEAVING : Phase.ALIVE;
-      dueAt = now;
+      request.end(now);
     } else if (response instanceof HeartbeatAnswered heartbeat
         && heartbeat.error() == ErrorCode.NONE) {
-      if (phase == Phase.LEAVING) {
-        phase = heartbeat.mayShutdown() ? Phase.GONE : phase;
-        dueAt = now + RETRY_NANOS;
-      } else if (heartbeat.fenced()) {
-        dueAt = now + RETRY_NANOS;
-      }
+      phase = phase == Phase.LEAVING && heartbeat.mayShutdown() ? Phase.GONE : phase;
+      request.end(
+          now + (phase == Phase.LEAVING || heartbeat.fenced() ? RETRY_NANOS : HEARTBEAT_NANOS));
     } else if (response.error() == ErrorCode.STALE_BROKER_EPOCH
         || response.error() == ErrorCode.BROKER_ID_NOT_REGISTERED) {
       if (phase == Phase.REGISTERING) {
@@ -117,7 +105,7 @@ final class BrokerLifecycle {
 
   /** Returns whether this request is outstanding. */
   boolean awaits(long answeredId) {
-    return outstanding && answeredId == requestId;
+    return request.awaits(answeredId);
   }
 
   /**
@@ -146,8 +134,7 @@ final class BrokerLifecycle {
             registration.maxLevel());
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
-    outstanding = false;
-    dueAt = now;
+    request.end(now);
   }
 
   /** Starts a controlled shutdown. */
@@ -155,18 +142,17 @@ final class BrokerLifecycle {
     leaveRequested = true;
     if (phase == Phase.ALIVE) {
       phase = Phase.LEAVING;
-      outstanding = false;
-      dueAt = now;
+      request.end(now);
     } else if (phase == Phase.REGISTERING) {
       phase = Phase.GONE;
+      request.end(now);
     }
   }
 
   /** Repeats the request, because the controller has changed and may never answer the old one. */
   void askAgain(long now) {
-    if (outstanding) {
-      outstanding = false;
-      dueAt = now;
+    if (request.isOpen()) {
+      request.retryAt(now);
     }
   }
 

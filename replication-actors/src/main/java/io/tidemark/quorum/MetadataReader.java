@@ -47,16 +47,19 @@ final class MetadataReader {
   private boolean accepted;
 
   private boolean active;
+  private boolean pausing;
   private int asked = Roles.NO_NODE;
   private int leader = Roles.NO_NODE;
   private int epoch;
   private final RequestIds ids = new RequestIds(FIRST_REQUEST_ID);
   private final RequestState fetching = new RequestState(ids);
+
+  /** Of the first attempt. Any voter may answer it, because committed records are the same. */
   private long askedAt;
 
   /**
-   * Doubles with each late answer, so that a slow leader is still read. A timely answer resets it.
-   * If a slow leader dies, this reader waits for the longer time-out before it asks another voter.
+   * Doubles with each late answer, so that a slow leader does not count as lost. A timely answer
+   * resets it. If a slow leader dies, this reader waits longer before it asks another voter.
    */
   private int timeoutFactor = 1;
 
@@ -98,7 +101,8 @@ final class MetadataReader {
     if (!mayRead() || !(step.now() >= neededAt() || (active && isBehind))) {
       active = false;
       leader = Roles.NO_NODE;
-      abandonRequest();
+      snapshot = null;
+      fetching.end(RequestState.NEVER);
     } else if (!active) {
       active = true;
       timeoutFactor = 1;
@@ -107,7 +111,7 @@ final class MetadataReader {
       asked = leader == Roles.NO_NODE ? nextVoter() : leader;
       fetch(step);
     } else if (fetching.isDue(step.now())) {
-      if (fetching.isOpen()) {
+      if (!pausing) {
         leader = Roles.NO_NODE;
         asked = nextVoter();
       }
@@ -136,13 +140,7 @@ final class MetadataReader {
     return others.isEmpty() ? asked : others.get((others.indexOf(asked) + 1) % others.size());
   }
 
-  private void abandonRequest() {
-    snapshot = null;
-    fetching.end(RequestState.NEVER);
-  }
-
   private void fetch(QuorumStep step) {
-    abandonRequest();
     FetchRequest request =
         FetchRequest.reader(
             PartitionId.METADATA, -1, offset, settings.fetchMaxWaitMs(), settings.fetchMaxBytes());
@@ -151,8 +149,9 @@ final class MetadataReader {
   }
 
   private long await(QuorumStep step) {
-    askedAt = step.now();
-    return fetching.send(askedAt + timeoutFactor * timeoutNanos());
+    askedAt = fetching.isOpen() ? askedAt : step.now();
+    pausing = false;
+    return fetching.send(step.now() + timeoutFactor * timeoutNanos());
   }
 
   private long timeoutNanos() {
@@ -162,10 +161,8 @@ final class MetadataReader {
   void answered(long answeredId, ReplicaResponse response, QuorumStep step) {
     if (snapshot != null && snapshot.isAnswerTo(answeredId)) {
       snapshotAnswered((FetchSnapshotResponse) response, step);
-    } else if (snapshot == null && fetching.awaits(answeredId)) {
+    } else if (fetching.awaits(answeredId)) {
       fetchAnswered((FetchResponse) response, step);
-    } else if (active) {
-      timeoutFactor = Math.min(2 * timeoutFactor, MAX_TIMEOUT_FACTOR);
     }
   }
 
@@ -178,21 +175,35 @@ final class MetadataReader {
       backOff(step);
       return;
     }
-    if (step.now() - askedAt < timeoutNanos()) {
-      timeoutFactor = 1;
-    }
-    leader = asked;
-    epoch = response.currentLeader().leaderEpoch();
+    heardFrom(response.currentLeader(), step);
     if (error == ErrorCode.SNAPSHOT_NEEDED) {
       Following reader = new Following(PartitionId.METADATA, self, -1, NO_DIRECTORY, leader, epoch);
-      snapshot = new SnapshotFetch(reader, settings, ids);
+      if (snapshot == null || !snapshot.who.equals(reader)) {
+        snapshot = new SnapshotFetch(reader, settings, ids);
+      }
       snapshot.ask(step);
       await(step);
-    } else if (take(response.records(), step)) {
+      return;
+    }
+    snapshot = null;
+    if (take(response.records(), step)) {
       fetch(step);
     } else {
       backOff(step);
     }
+  }
+
+  private void heardFrom(FetchResponse.CurrentLeader current, QuorumStep step) {
+    long missed = (step.now() - askedAt) / timeoutNanos();
+    if (missed == 0) {
+      timeoutFactor = 1;
+    } else if (missed >= timeoutFactor) {
+      timeoutFactor = Math.min(2 * timeoutFactor, MAX_TIMEOUT_FACTOR);
+    }
+    fetching.end(step.now());
+    leader = current.leaderId();
+    asked = leader;
+    epoch = current.leaderEpoch();
   }
 
   /** Returns false when the records were damaged on their way. */
@@ -216,22 +227,27 @@ final class MetadataReader {
     return true;
   }
 
-  /** After any failure, the next fetch begins the snapshot again. */
+  /** After a refusal, the next fetch begins the snapshot again. */
   private void snapshotAnswered(FetchSnapshotResponse response, QuorumStep step) {
+    if (response.error() != ErrorCode.NONE) {
+      snapshot = null;
+      backOff(step);
+      return;
+    }
+    heardFrom(response.currentLeader(), step);
     LogSnapshot whole = snapshot.answered(response, step);
-    if (whole != null) {
+    if (whole == null) {
+      await(step);
+    } else {
+      snapshot = null;
       applied(whole.endOffset());
       step.add(new QuorumEffect.SnapshotRead(whole));
       fetch(step);
-    } else if (response.error() == ErrorCode.NONE) {
-      await(step);
-    } else {
-      backOff(step);
     }
   }
 
   private void backOff(QuorumStep step) {
-    abandonRequest();
+    pausing = true;
     fetching.retryAt(step.now() + settings.retryBackoffNanos());
   }
 

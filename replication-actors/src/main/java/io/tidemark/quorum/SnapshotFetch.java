@@ -27,7 +27,7 @@ final class SnapshotFetch {
    */
   static final int MAX_BYTES = 256 << 20;
 
-  private final Following who;
+  final Following who;
   private final QuorumSettings settings;
   private final RequestState part;
 

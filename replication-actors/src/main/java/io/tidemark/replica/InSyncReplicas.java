@@ -1,5 +1,7 @@
 package io.tidemark.replica;
 
+import static io.tidemark.retry.RequestState.NEVER;
+
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
@@ -13,6 +15,7 @@ import io.tidemark.replication.ReplicaEffect.Report;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
 import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -49,16 +52,13 @@ class InSyncReplicas implements CommitRule {
    */
   private List<IsrMember> members;
 
-  private final RequestIds ids;
-  private long requestId;
-  private boolean unanswered;
-  private long retryAt;
+  private final RequestState proposal;
 
   InSyncReplicas(int self, PartitionView view, ReplicaSettings settings, RequestIds ids) {
     this.self = self;
     this.leaderEpoch = view.state().leaderEpoch();
     this.settings = settings;
-    this.ids = ids;
+    this.proposal = new RequestState(ids);
     adopt(view);
   }
 
@@ -71,8 +71,7 @@ class InSyncReplicas implements CommitRule {
     maximal.clear();
     maximal.addAll(committed);
     proposed = null;
-    unanswered = false;
-    retryAt = 0;
+    proposal.end(NEVER);
   }
 
   /**
@@ -221,7 +220,7 @@ class InSyncReplicas implements CommitRule {
   void maybeExpand(int replica, LeaderCore leader, Step step) {
     FollowerProgress progress = leader.followers().get(replica);
     boolean joins =
-        mayPropose(step.now())
+        !isPending()
             && progress != null
             && !committed.contains(replica)
             && !keptOut.test(replica)
@@ -254,17 +253,13 @@ class InSyncReplicas implements CommitRule {
           return replica == self
               || (progress != null && progress.isCaughtUp(endOffset, step.now(), lagNanos()));
         });
-    if (!lagging.isEmpty() && mayPropose(step.now())) {
+    if (!lagging.isEmpty() && !isPending()) {
       String reason = "they are offline, have restarted or have not kept up for %d ms";
       remove(lagging, reason.formatted(settings.lagTimeMaxMs()), leader, step);
     }
   }
 
-  boolean mayPropose(long now) {
-    return proposed == null && now >= retryAt;
-  }
-
-  /** Proposes the ISR without these members; only if {@link #mayPropose}. */
+  /** Proposes the ISR without these members; only if no proposal is pending. */
   void remove(Collection<Integer> followers, String reason, LeaderCore leader, Step step) {
     Set<Integer> kept = new LinkedHashSet<>(committed);
     kept.removeAll(followers);
@@ -281,7 +276,7 @@ class InSyncReplicas implements CommitRule {
    * (KIP-704).
    */
   void maybeRecover(LeaderCore leader, Step step) {
-    if (view.state().recovering() && leader.isStarted() && mayPropose(step.now())) {
+    if (view.state().recovering() && leader.isStarted() && !isPending()) {
       propose(committed, leader, step);
     }
   }
@@ -308,9 +303,8 @@ class InSyncReplicas implements CommitRule {
 
   private void send(LeaderCore leader, Step step) {
     members = members == null ? membersOf(proposed, leader) : members;
-    requestId = ids.next();
-    unanswered = true;
-    retryAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
+    long requestId =
+        proposal.send(step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS);
     step.add(
         new ProposeIsr(
             requestId,
@@ -338,11 +332,11 @@ class InSyncReplicas implements CommitRule {
    * @return the partition's new state; null when nothing changes
    */
   PartitionState answered(long answeredId, ErrorCode error, PartitionState state, long now) {
-    if (answeredId != requestId || proposed == null || !unanswered) {
+    // The broker gives an attempt back as timed out when its repetition arrives.
+    if (!proposal.awaits(answeredId) || error == ErrorCode.REQUEST_TIMED_OUT) {
       return null;
     }
-    unanswered = false;
-    retryAt = now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS;
+    proposal.end(now + settings.retryBackoffMs() * ReplicaSettings.NANOS_PER_MS);
     return switch (error) {
       case NONE -> state;
       case INELIGIBLE_REPLICA -> {
@@ -355,7 +349,7 @@ class InSyncReplicas implements CommitRule {
           INVALID_REQUEST,
           STALE_BROKER_EPOCH,
           UNKNOWN_TOPIC_ID -> {
-        retryAt = Long.MAX_VALUE;
+        proposal.retryAt(NEVER);
         yield null;
       }
       default -> null;
@@ -364,13 +358,13 @@ class InSyncReplicas implements CommitRule {
 
   /** Repeats a proposal when its answer was lost or not final. */
   void timePassed(LeaderCore leader, Step step) {
-    if (proposed != null && step.now() >= retryAt) {
+    if (proposal.isDue(step.now())) {
       send(leader, step);
     }
   }
 
   long nextDeadline() {
-    return proposed == null ? Long.MAX_VALUE : retryAt;
+    return proposal.dueAt();
   }
 
   private long lagNanos() {

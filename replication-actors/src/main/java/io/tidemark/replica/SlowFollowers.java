@@ -156,7 +156,7 @@ class SlowFollowers {
   }
 
   private boolean maySpare(int members, Step step) {
-    return members > 0 && isr.size() - members >= enough() && isr.mayPropose(step.now());
+    return members > 0 && isr.size() - members >= enough() && !isr.isPending();
   }
 
   /** The highest offset that this leader and enough followers have; −1 for none. */

@@ -606,7 +606,7 @@ public final class FollowerCore {
       end();
     }
     if (phase == Phase.FETCHING_EPOCH_OFFSETS) {
-      fetch(step);
+      askForEpochOffsets(step);
     } else {
       attemptFetch(step);
     }

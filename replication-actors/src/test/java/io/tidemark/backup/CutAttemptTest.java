@@ -21,6 +21,7 @@ import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,5 +149,18 @@ class CutAttemptTest extends QuietPort {
   @Override
   public void send(int broker, long requestId, ReplicaRequest<?> request) {
     asked.put(requestId, (BackupRequest) request);
+  }
+
+  @Test
+  void unlike_a_cut_the_check_before_a_restore_takes_late_answers() {
+    asked.clear();
+    List<String> results = new ArrayList<>();
+    new EmptyCheck(image, false, results::add, results::add).start(rounds, 1_000);
+
+    answer(Kind.DESCRIBE);
+    assertEquals(List.of(), results);
+    answer(Kind.DESCRIBE, 1, 2);
+
+    assertEquals(List.of("topic 'orders' has records"), results);
   }
 }

@@ -14,6 +14,7 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerRequest.ReportReplicas;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
@@ -350,5 +351,19 @@ class BrokerCoreTest {
 
     assertEquals(reports, asked(ReportReplicas.class).size());
     assertTrue(views().contains(BAD));
+  }
+
+  @Test
+  void a_late_answer_to_a_report_lets_the_next_report_go() {
+    give(new ReplicaNotice.ReplicaFailed(BAD, 1, "disk full", false));
+    long first = ((BrokerEffect.AskController) effects.get(1)).requestId();
+    passTo(1_200);
+    effects.clear();
+    give(new ReplicaNotice.ReplicaFailed(GOOD, 1, "disk full", false));
+
+    give(new BrokerInput.ControllerAnswered(first, new ControllerResponse.Done(ErrorCode.NONE)));
+    passTo(1_400);
+
+    assertEquals(1, asked(ReportReplicas.class).size());
   }
 }

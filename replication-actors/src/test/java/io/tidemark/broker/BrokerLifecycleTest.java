@@ -82,14 +82,15 @@ class BrokerLifecycleTest {
   }
 
   @Test
-  void a_response_to_an_abandoned_heartbeat_is_ignored() {
+  void a_late_response_to_a_heartbeat_counts_even_after_a_refusal_of_its_repetition() {
     register();
-    Ask lost = ask(0);
-    ask(SECOND);
+    broker.leave(0);
+    Ask slow = ask(0);
+    answer(ask(SECOND), new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, ""), SECOND);
 
-    answer(lost, new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, ""), SECOND);
+    answer(slow, new HeartbeatAnswered(ErrorCode.NONE, true, true), SECOND);
 
-    assertEquals(Phase.ALIVE, broker.phase());
+    assertEquals(Phase.GONE, broker.phase());
   }
 
   @Test

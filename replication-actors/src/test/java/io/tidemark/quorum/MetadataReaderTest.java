@@ -8,7 +8,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
+import io.tidemark.protocol.FetchSnapshotRequest;
+import io.tidemark.protocol.FetchSnapshotResponse;
 import io.tidemark.replication.ReplicaEffect.Send;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -104,5 +107,28 @@ class MetadataReaderTest {
   private static List<CurrentLeader> toldToObserver(LoneMember voter) {
     voter.give(new QuorumInput.Asked(9, LoneMember.fetch(4, LoneMember.directory(4), 1, 0, -1)));
     return voter.answers(FetchResponse.class).stream().map(FetchResponse::currentLeader).toList();
+  }
+
+  @Test
+  void a_late_answer_counts_although_other_voters_were_asked_meanwhile() {
+    assertEquals(1, answerAfter(1_000, 1_000));
+  }
+
+  @Test
+  void a_late_part_of_a_snapshot_counts_although_fetches_are_answered_at_once() {
+    FetchResponse needed = FetchResponse.failed(ErrorCode.SNAPSHOT_NEEDED, LEADER, EPOCH);
+    member.give(new QuorumInput.Answered(unanswered.poll().send().requestId(), needed));
+    long slow = member.sent(FetchSnapshotRequest.class).get(0).requestId();
+    answer(member.pass(650).sent(FetchRequest.class).get(0));
+    long again = member.pass(100).sent(FetchRequest.class).get(0).requestId();
+    member.give(new QuorumInput.Answered(again, needed));
+
+    ByteBuffer half = ByteBuffer.allocate(4);
+    var part =
+        new FetchSnapshotResponse(
+            ErrorCode.NONE, needed.currentLeader(), 90, 3, LoneMember.VOTERS, 8, 0, half);
+    member.give(new QuorumInput.Answered(slow, part));
+
+    assertEquals(1, member.sent(FetchSnapshotRequest.class).size());
   }
 }

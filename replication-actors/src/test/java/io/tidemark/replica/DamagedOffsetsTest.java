@@ -77,4 +77,16 @@ class DamagedOffsetsTest {
 
     assertRefused();
   }
+
+  @Test
+  void a_valid_log_start_offset_is_taken_even_after_the_request_was_repeated() {
+    follower.fetchAnswered(asked, FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 4), step);
+    long id = assertInstanceOf(Send.class, effects.remove(0)).requestId();
+    follower.timePassed(new Step(follower.nextDeadline()));
+
+    follower.offsetsForLeaderEpochAnswered(
+        id, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, 4, 9, 5, 9), step);
+
+    assertEquals(1, effects.stream().filter(ReplicaEffect.Persist.class::isInstance).count());
+  }
 }

@@ -65,4 +65,19 @@ class LateProposalTest {
     assertEquals(ErrorCode.NONE, scenario.errorOf(token));
     assertEquals(List.of(A), scenario.state().isr());
   }
+
+  @Test
+  void a_repeated_proposal_keeps_its_id_and_the_brokers_return_of_the_first_copy_adds_no_third() {
+    scenario.pass(100);
+    Proposal first = scenario.proposals.poll();
+    while (scenario.proposals.isEmpty()) {
+      scenario.pass(100);
+    }
+    assertEquals(first, scenario.proposals.poll());
+
+    scenario.answer(first, ErrorCode.REQUEST_TIMED_OUT);
+    scenario.pass(100);
+
+    assertNull(scenario.proposals.poll());
+  }
 }
