@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Mistakes of the replicated journal. Each is built in at the borders of the shipped code. */
@@ -241,6 +242,21 @@ final class JournalMutants {
     @Override
     Object call(ReplicatedState state, String method, Object[] arguments, Supplier<Object> next) {
       return method.equals("compactionLimit") ? arguments[0] : next.get();
+    }
+  }
+
+  static final class NewIdForEachAttempt extends Rules {
+    private final Map<List<?>, Object> latest = new HashMap<>();
+
+    @Override
+    <A> Consumer<A> attempt(Object sender, long requestId, Consumer<A> answer) {
+      List<?> question = List.of(sender, requestId);
+      latest.put(question, answer);
+      return it -> {
+        if (latest.get(question) == answer) {
+          answer.accept(it);
+        }
+      };
     }
   }
 }

@@ -6,9 +6,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.core.SessionCore;
 import io.tidemark.cluster.journal.JournalCommand;
+import io.tidemark.cluster.journal.StreamReads;
 import io.tidemark.cluster.journal.Streams;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ReadStreamRequest;
 import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.SessionRequest;
@@ -22,16 +24,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** A node's way to the journal, with the real client core. It reads pages from any replica. */
-final class JournalPort implements Streams, SessionCore.Port {
+/** A node's way to the journal, with the real cores. */
+final class JournalPort implements Streams, SessionCore.Port, StreamReads.Port {
   /** So small that snapshots have several parts. */
   private static final int MAX_BYTES = 500;
 
-  private static final int READ_ATTEMPTS = 30;
+  /** So short that pages are often late. */
+  private static final long ATTEMPT_NANOS = 40 * MS;
 
   private final Simulation sim;
   private final char name;
   private final SessionCore core;
+  private final StreamReads reads;
   private boolean ticking;
   private int open;
 
@@ -44,11 +48,12 @@ final class JournalPort implements Streams, SessionCore.Port {
   Consumer<StreamWalk> beforeRead = walk -> {};
 
   /**
-   * @param localBroker its requests for heads go there; −1 for the leader
+   * @param localBroker its requests for heads and pages go there; −1 for the leader
    */
   JournalPort(Simulation sim, char name, int localBroker) {
     this.sim = sim;
     this.name = name;
+    this.reads = new StreamReads(TopicName.JOURNAL, localBroker, ATTEMPT_NANOS, this);
     this.core =
         new SessionCore(
             new SessionCore.Setup(TopicName.JOURNAL, localBroker, name, sim.machines.sessionNanos),
@@ -108,27 +113,29 @@ final class JournalPort implements Streams, SessionCore.Port {
         new StreamWalk(
             walk.offset(), walk.minOffset(), walk.minNumber(), bytes, walk.maxValueBytes());
     beforeRead.accept(walk);
-    read(new ReadStreamRequest(sim.journal.partition(partition), small), READ_ATTEMPTS, result);
+    open++;
+    reads.read(
+        sim.journal.partition(partition).partition(),
+        small,
+        it -> later(() -> result.complete(it)),
+        sim.now,
+        sim.now + timeoutNanos);
+    flush();
     return result;
   }
 
-  private void read(
-      ReadStreamRequest request, int attempts, CompletableFuture<ReadStreamResponse> result) {
-    if (result.isDone() || attempts == 0) {
-      result.complete(ReadStreamResponse.failed(ErrorCode.REQUEST_TIMED_OUT));
-      return;
-    }
+  @Override
+  public MetadataImage image() {
+    return sim.invariants.image();
+  }
+
+  @Override
+  public void send(int broker, long id, ReadStreamRequest request) {
     sim.askReplica(
         0,
-        sim.random.oneOf(sim.invariants.image().partition(request.partition()).replicas()),
+        broker,
         request,
-        response -> {
-          if (response.error() == ErrorCode.NONE
-              || response.error() == ErrorCode.OFFSET_OUT_OF_RANGE) {
-            result.complete((ReadStreamResponse) response);
-          }
-        });
-    sim.clients.after(40 * MS, "a page is late", () -> read(request, attempts - 1, result));
+        sim.rules.attempt(reads, id, it -> reads.answered(id, (ReadStreamResponse) it, sim.now)));
   }
 
   @Override
@@ -154,6 +161,7 @@ final class JournalPort implements Streams, SessionCore.Port {
           () -> {
             ticking = false;
             core.timePassed(sim.now);
+            reads.timePassed(sim.now);
             flush();
           });
     }

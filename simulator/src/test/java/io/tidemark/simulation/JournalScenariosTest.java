@@ -9,6 +9,7 @@ import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.CompactRequest;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.ReadStreamResponse;
 import io.tidemark.protocol.ReplicaResponse;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
@@ -250,6 +251,26 @@ class JournalScenariosTest {
               };
 
           assertEquals(ErrorCode.INVALID_REQUEST, errorOf(other.recover(ID)));
+        });
+  }
+
+  @Test
+  void an_entity_recovers_although_each_page_comes_after_its_request_was_repeated() {
+    run(
+        Mutant.NEW_ID_FOR_EACH_ATTEMPT,
+        () -> {
+          other.port.timeoutNanos = 3_000 * MS;
+          var recovery = other.recover(ID);
+          while (!recovery.isDone()) {
+            List<Runnable> late = List.copyOf(sim.network.held);
+            sim.network.held.clear();
+            sim.network.hold(ReadStreamResponse.class::isInstance);
+            pass(300);
+            sim.network.hold(it -> false);
+            late.forEach(Runnable::run);
+          }
+
+          assertEquals(3, await(recovery));
         });
   }
 

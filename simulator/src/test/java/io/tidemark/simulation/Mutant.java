@@ -225,6 +225,8 @@ enum Mutant {
   HALF_SNAPSHOT_LOADED(JournalMutants.HalfSnapshotLoaded::new, Profile.JOURNAL),
   /** The cleaner ignores holds. */
   CLEANER_PASSES_OUTBOX(JournalMutants.CleanerPassesOutbox::new, Profile.SCRIPTED_JOURNAL),
+  /** A repeated request takes a new ID, so only the answer to its last attempt counts. */
+  NEW_ID_FOR_EACH_ATTEMPT(JournalMutants.NewIdForEachAttempt::new, Profile.SCRIPTED_JOURNAL),
   /** Only the lag time removes a follower. */
   SLOW_FOLLOWER_KEPT(() -> SickDiskMutants.leader(Mistake.KEPT), Profile.DISKS),
   /** A slow follower leaves although min ISR needs it. */

@@ -164,6 +164,11 @@ class Rules {
     standby.runtime.ask(request, answer);
   }
 
+  /** Takes the answer to one attempt of a request. */
+  <A> Consumer<A> attempt(Object sender, long requestId, Consumer<A> answer) {
+    return answer;
+  }
+
   Streams streams(Simulation sim, JournalPort port) {
     return port;
   }

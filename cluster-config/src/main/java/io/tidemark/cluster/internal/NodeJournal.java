@@ -2,8 +2,10 @@ package io.tidemark.cluster.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Props;
 import io.tidemark.broker.BrokerApi;
 import io.tidemark.client.core.SessionCall;
 import io.tidemark.cluster.journal.JournalCommand;
@@ -56,7 +58,7 @@ public final class NodeJournal implements Streams, NodeObserver {
   private final Storage storage;
   private final BrokerApi broker;
   private final Standbys standbys;
-  private final StreamReads reads;
+  private final ActorRef<Object> reader;
   private final int ownMaxBytes;
 
   /** Completes with the first call, or when the topic exists. */
@@ -74,7 +76,9 @@ public final class NodeJournal implements Streams, NodeObserver {
     this.storage = storage;
     this.broker = broker;
     this.standbys = standbys;
-    this.reads = new StreamReads(system, self, broker);
+    this.reader =
+        system.systemActorOf(
+            JournalReader.create(self, broker), "tidemark-journal-reads", Props.empty());
   }
 
   /**
@@ -129,7 +133,10 @@ public final class NodeJournal implements Streams, NodeObserver {
 
   /** Empty while the topic does not exist. */
   public List<PartitionId> partitions() {
-    return StreamReads.partitionsIn(broker.image());
+    MetadataImage image = broker.image();
+    return image.topicsByName().containsKey(TopicName.JOURNAL)
+        ? image.partitionsOf(TopicName.JOURNAL)
+        : List.of();
   }
 
   private CheckpointFile fileOf(PartitionId partition) {
@@ -183,13 +190,16 @@ public final class NodeJournal implements Streams, NodeObserver {
         .client(TopicName.JOURNAL)
         .call(
             new SessionCall(
-                kind, partitions -> partition, body, 0, StreamReads.TIMEOUT.toNanos(), callback));
+                kind, partitions -> partition, body, 0, JournalReader.TIMEOUT_NANOS, callback));
     return result;
   }
 
   @Override
   public CompletionStage<ReadStreamResponse> read(int partition, StreamWalk walk) {
-    return reads.read(partition, walk);
+    CompletableFuture<ReadStreamResponse> page = new CompletableFuture<>();
+    reader.tell(new JournalReader.Read(partition, walk, page::complete));
+    // Not in the reader's actor, because the caller deserializes the records.
+    return page.thenApplyAsync(it -> it, system.executionContext());
   }
 
   @Override
