@@ -114,7 +114,10 @@ final class FaultInjector {
         }
         damageLog(node, salt.oneOf(stored));
       }
-      case FULL_DISK -> node.fullUntil = sim.now + duration();
+      case FULL_DISK -> {
+        node.fullUntil = sim.now + duration();
+        node.showsFreeSpace = salt.happens(0.5);
+      }
       case SLOW_DISK -> node.slowDiskUntil = sim.now + 2 * duration();
       case HANGING_DISK -> node.hangsUntil = sim.now + 300 * MS + duration();
       case SLOW_NODE -> node.slowUntil = sim.now + 2 * duration();

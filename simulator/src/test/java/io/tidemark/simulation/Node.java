@@ -39,6 +39,9 @@ final class Node {
   long slowDiskUntil;
   long fullUntil;
 
+  /** Whether only failed writes show that the disk is full, as with a quota. */
+  boolean showsFreeSpace;
+
   /** The last measurement. Until the next one, writes meet a full disk unprepared. */
   ReplicaInput.Disk space = ReplicaInput.Disk.EMPTY;
 
@@ -277,7 +280,7 @@ final class Node {
   BrokerInput.DiskChecked checkDisk() {
     writingSince.keySet().removeIf(log -> !log.isWriting());
     long oldest = writingSince.values().stream().reduce(sim.now, Math::min);
-    boolean full = fullUntil > sim.now;
+    boolean full = fullUntil > sim.now && !showsFreeSpace;
     space = full ? new ReplicaInput.Disk(0, "the disk is full") : ReplicaInput.Disk.EMPTY;
     return new BrokerInput.DiskChecked(sim.now - oldest, full, full ? 0 : 1L << 30);
   }
