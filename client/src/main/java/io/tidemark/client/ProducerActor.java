@@ -25,11 +25,7 @@ import io.tidemark.client.internal.TopicSearch;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.dispatch.PreciseTimer;
 import io.tidemark.protocol.ControllerRequest.InitProducerId;
-import io.tidemark.protocol.ControllerResponse;
-import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.ProduceResponse;
-import io.tidemark.retry.RequestIds;
-import io.tidemark.retry.RequestState;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
@@ -72,7 +68,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
   private static final long REPORT_NANOS = 200_000_000;
-  private static final long PRODUCER_ID_TIMEOUT_NANOS = 1_000_000_000;
 
   private final String topic;
   private final ClusterNodes nodes;
@@ -107,7 +102,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   /** The record with which the core failed. The core may not have stored it. */
   private @Nullable OutgoingRecord stumbledOn;
 
-  private final RequestState idRequest = new RequestState(new RequestIds(1));
   private long reportAt;
   private boolean ticking;
   private long lingersUntil = Long.MAX_VALUE;
@@ -216,19 +210,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     return perform(core.topicDescribed(found.topicId(), maxBatchBytes, found.partitions(), now()));
   }
 
-  private Behavior<Command> onIdAnswered(IdAnswered answered) {
-    if (!idRequest.awaits(answered.answer().requestId())) {
-      return this;
-    }
-    idRequest.end(RequestState.NEVER);
-    if (answered.answer().response() instanceof ControllerResponse.Failed failed
-        && failed.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
-      performAll(core.denied(failed.error(), failed.message()));
-    }
-    return answered.answer().response() instanceof ProducerIdGiven given
-            && given.error() == ErrorCode.NONE
-        ? perform(core.producerIdGiven(given.producerId(), now()))
-        : perform(core.producerIdRefused());
+  private Behavior<Command> onIdAnswered(IdAnswered it) {
+    return perform(core.idAnswered(it.answer().requestId(), it.answer().response(), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
@@ -240,9 +223,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       search
           .errorsToReport(now)
           .forEach(it -> getContext().getLog().warn("Records wait for {}", it));
-    }
-    if (idRequest.isLate(now)) {
-      askProducerId();
     }
     performAll(core.timePassed(now));
     if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {
@@ -307,18 +287,13 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
               failure.reason()));
     } else if (effect instanceof ProducerEffect.AskTopic) {
       nodes.describe(topic, descriptions);
-    } else if (effect instanceof ProducerEffect.AskProducerId) {
-      askProducerId();
+    } else if (effect instanceof ProducerEffect.AskProducerId ask) {
+      nodes.sendToAny(new AskController(ask.requestId(), new InitProducerId(), ids));
     } else if (effect instanceof ProducerEffect.Flushed flushed) {
       requireNonNull(flushes.remove(flushed.token())).complete(null);
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
-  }
-
-  private void askProducerId() {
-    long id = idRequest.send(now() + PRODUCER_ID_TIMEOUT_NANOS);
-    nodes.sendToAny(new AskController(id, new InitProducerId(), ids));
   }
 
   /**

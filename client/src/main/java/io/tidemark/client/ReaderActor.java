@@ -99,15 +99,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final CompletableFuture<Done> ended;
   private @Nullable UUID topicId;
 
-  /** The topic that the caller's position came from; null before it has one. */
-  private @Nullable UUID readFrom;
-
-  /**
-   * Whether the topic was created again since the last read. The caller's offsets are then of the
-   * old one.
-   */
-  private boolean recreated;
-
   private boolean ticking;
 
   private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
@@ -187,18 +178,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     if (topicId != null) {
       core.notBefore(nodes.epochs().seen(new PartitionId(topicId, partition), -1));
     }
-    if (call instanceof Read read && readFrom != null && !readFrom.equals(topicId)) {
-      // The offset belongs to a deleted topic.
-      readFrom = null;
-      return List.of(new ReaderEffect.OutOfRange(read.offset()));
-    } else if (call instanceof Read read) {
+    if (call instanceof Read read) {
       return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
     } else if (call instanceof Find find) {
       return core.find(find.position(), find.timestamp(), now());
     } else if (call instanceof DeleteBefore delete) {
-      return recreated
-          ? List.of(new ReaderEffect.OutOfRange(delete.offset()))
-          : core.deleteBefore(delete.offset(), now());
+      return core.deleteBefore(delete.offset(), now());
     }
     throw new IllegalArgumentException("unknown call " + call);
   }
@@ -222,10 +207,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         || (onlyTopic != null && !onlyTopic.equals(found.topicId()))) {
       return perform(core.described(null, null, now()));
     }
-    if (topicId != null && !topicId.equals(found.topicId())) {
-      core.topicIsNew();
-      recreated = true;
-    }
+    core.topicIs(found.topicId());
     topicId = found.topicId();
     PartitionState state = found.partitions().get(partition);
     int known = Math.max(core.leastEpoch(), state.leaderEpoch());
@@ -285,13 +267,10 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       nodes.describe(topic, descriptions);
 
     } else if (effect instanceof ReaderEffect.Deliver deliver) {
-      readFrom = topicId;
-      recreated = false;
       ((Read) calls.remove().call())
           .result()
           .complete(new Served(deliver.response(), deliver.broker(), requireNonNull(topicId)));
     } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
-      readFrom = readFrom == null ? topicId : readFrom;
       Call call = calls.remove().call();
       if (call instanceof Find find) {
         find.result().complete(deliver.offset());

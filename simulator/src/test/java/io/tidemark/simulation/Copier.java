@@ -390,7 +390,7 @@ final class Copier implements SimProducer.Shell {
   }
 
   @Override
-  public void askProducerId() {
+  public void askProducerId(long requestId) {
     throw new IllegalStateException("a transaction has its producer id");
   }
 }

@@ -6,7 +6,6 @@ import io.tidemark.client.core.SimProducer;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest.InitProducerId;
-import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
@@ -22,7 +21,6 @@ import java.util.TreeMap;
 /** Writes numbered records to one topic, and keeps the receipts. */
 final class ProducerClient implements SimProducer.Shell {
   private static final long TICK = 40 * MS;
-  private static final long PRODUCER_ID_TIMEOUT = 500 * MS;
 
   /** An acknowledgement to a producer in a leader epoch: this value is at that offset. */
   record Receipt(PartitionId partition, long offset, long value, int leaderEpoch) {}
@@ -36,8 +34,6 @@ final class ProducerClient implements SimProducer.Shell {
   private final List<Receipt> receipts = new ArrayList<>();
   private final Map<Integer, Long> lastOffsets = new HashMap<>();
   private long nextToken;
-  private long idRequest;
-  private long idAskedAt = -1;
   private long probesFrom = Long.MAX_VALUE;
   private int probesWritten;
   private boolean ticking;
@@ -126,9 +122,6 @@ final class ProducerClient implements SimProducer.Shell {
         "producer " + number + " ticks",
         () -> {
           ticking = false;
-          if (idAskedAt >= 0 && sim.now - idAskedAt > PRODUCER_ID_TIMEOUT) {
-            askProducerId();
-          }
           core.timePassed(sim.now);
           tick();
         });
@@ -223,22 +216,8 @@ final class ProducerClient implements SimProducer.Shell {
   }
 
   @Override
-  public void askProducerId() {
-    long asked = idAskedAt < 0 ? ++idRequest : idRequest;
-    idAskedAt = sim.now;
-    clients.askController(
-        new InitProducerId(),
-        response -> {
-          if (asked != idRequest || idAskedAt < 0) {
-            return;
-          }
-          idAskedAt = -1;
-          if (response instanceof ProducerIdGiven given && given.error() == ErrorCode.NONE) {
-            core.idGiven(given.producerId(), sim.now);
-          } else {
-            core.idRefused();
-          }
-        });
+  public void askProducerId(long requestId) {
+    clients.askController(new InitProducerId(), it -> core.idAnswered(requestId, it, sim.now));
   }
 
   @Override

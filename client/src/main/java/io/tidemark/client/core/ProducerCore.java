@@ -7,9 +7,12 @@ import io.tidemark.client.core.ProducerEffect.Flushed;
 import io.tidemark.client.core.ProducerEffect.Settled;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.retry.RequestIds;
+import io.tidemark.retry.RequestState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -27,6 +30,8 @@ import java.util.function.IntPredicate;
 public final class ProducerCore {
   /** Interval of topic look-ups while a request is unanswered. */
   private static final long LOOK_UP_NANOS = 200_000_000;
+
+  private static final long ID_ANSWER_NANOS = 1_000_000_000;
 
   /** A request ID contains its partition, so that abandoned requests need no memory. */
   private static final long REQUEST_STRIDE = 1 << 16;
@@ -59,7 +64,7 @@ public final class ProducerCore {
 
   private long nextRequestId;
   private long lookUpAt;
-  private boolean idAsked;
+  private final RequestState idRequest = new RequestState(new RequestIds(1));
   private long lingersUntil = Long.MAX_VALUE;
 
   /**
@@ -132,26 +137,41 @@ public final class ProducerCore {
   private void pump(PartitionQueue queue, int partition, long now, List<ProducerEffect> out) {
     if (queue.needsProducerId()) {
       withoutId.add(queue);
-      askId(out);
+      askId(now, out);
     }
     queue.send(new PartitionId(topicId, partition), flushes.isAnyWaiting(), now, out);
     lingersUntil = Math.min(lingersUntil, queue.lingersUntil(now));
   }
 
-  private void askId(List<ProducerEffect> out) {
-    if (!idAsked) {
-      idAsked = true;
-      out.add(new AskProducerId());
+  private void askId(long now, List<ProducerEffect> out) {
+    if (idRequest.isDue(now)) {
+      out.add(new AskProducerId(idRequest.send(now + ID_ANSWER_NANOS)));
     }
+  }
+
+  /** Handles the controller's answer to {@link AskProducerId}. */
+  public List<ProducerEffect> idAnswered(long requestId, ControllerResponse response, long now) {
+    if (!idRequest.awaits(requestId)) {
+      return List.of();
+    }
+    if (response instanceof ControllerResponse.ProducerIdGiven it && it.error() == ErrorCode.NONE) {
+      return producerIdGiven(it.producerId(), now);
+    }
+    // The next tick asks again, if a partition still needs an ID.
+    idRequest.end(now);
+    return response instanceof ControllerResponse.Failed it
+            && it.error() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+        ? denied(it.error(), it.message())
+        : List.of();
   }
 
   /**
    * Sets a new producer ID for all partitions that need one. Each partition counts its own
    * sequences.
    */
-  public List<ProducerEffect> producerIdGiven(long id, long now) {
+  List<ProducerEffect> producerIdGiven(long id, long now) {
     List<ProducerEffect> out = new ArrayList<>();
-    idAsked = false;
+    idRequest.end(0);
     List<PartitionQueue> waiting = List.copyOf(withoutId);
     withoutId.clear();
     for (PartitionQueue queue : waiting) {
@@ -159,15 +179,6 @@ public final class ProducerCore {
       pump(queue, queues.indexOf(queue), now, out);
     }
     flushes.settle(out);
-    return out;
-  }
-
-  public List<ProducerEffect> producerIdRefused() {
-    List<ProducerEffect> out = new ArrayList<>();
-    idAsked = false;
-    if (!withoutId.isEmpty()) {
-      askId(out);
-    }
     return out;
   }
 

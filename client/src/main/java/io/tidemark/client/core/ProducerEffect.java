@@ -15,7 +15,7 @@ public sealed interface ProducerEffect {
 
   record AskTopic() implements ProducerEffect {}
 
-  record AskProducerId() implements ProducerEffect {}
+  record AskProducerId(long requestId) implements ProducerEffect {}
 
   /**
    * Records with the same result.

@@ -72,6 +72,14 @@ public class ReaderCore {
   private UUID topicId;
   private PartitionState state;
 
+  /** The topic that the caller's position came from; null before it has one. */
+  private UUID readFrom;
+
+  /**
+   * Whether the topic was created again since the last read, so that the caller's offsets are old.
+   */
+  private boolean recreated;
+
   /** Metadata of an older leader epoch is ignored. */
   private int leastEpoch = -1;
 
@@ -109,6 +117,10 @@ public class ReaderCore {
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
   public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
+    if (readFrom != null && !readFrom.equals(topicId)) {
+      readFrom = null;
+      return List.of(new ReaderEffect.OutOfRange(offset));
+    }
     notBefore(lastEpoch);
     pendingRead = new PendingRead.Records(offset, lastEpoch, maxBytes);
     return step(now);
@@ -129,10 +141,13 @@ public class ReaderCore {
     isolation = level;
   }
 
-  /** Ends the current call, because the topic was created again and has other epochs. */
-  public void topicIsNew() {
-    cancelRead();
-    leastEpoch = -1;
+  /** Ends the current call if the topic was created again. Call it before passing on its epochs. */
+  public void topicIs(UUID id) {
+    if (topicId != null && !topicId.equals(id)) {
+      cancelRead();
+      leastEpoch = -1;
+      recreated = true;
+    }
   }
 
   public int leastEpoch() {
@@ -149,6 +164,9 @@ public class ReaderCore {
 
   /** Deletes the records before the offset; −1 deletes all committed records. */
   public List<ReaderEffect> deleteBefore(long offset, long now) {
+    if (recreated) {
+      return List.of(new ReaderEffect.OutOfRange(offset));
+    }
     pendingRead = new PendingRead.Deletion(offset);
     return step(now);
   }
@@ -324,6 +342,8 @@ public class ReaderCore {
           send(now, out);
         } else {
           settled();
+          readFrom = topicId;
+          recreated = false;
           out.add(new ReaderEffect.Deliver(response, askedBroker));
         }
       }
@@ -363,6 +383,7 @@ public class ReaderCore {
     switch (response.error()) {
       case NONE -> {
         settled();
+        readFrom = readFrom == null ? topicId : readFrom;
         out.add(new ReaderEffect.DeliverOffset(response.offset()));
       }
       default -> retryOrFail(response.error(), now, out);
@@ -376,6 +397,7 @@ public class ReaderCore {
     switch (response.error()) {
       case NONE -> {
         settled();
+        readFrom = readFrom == null ? topicId : readFrom;
         out.add(new ReaderEffect.DeliverOffset(response.logStartOffset()));
       }
       case OFFSET_OUT_OF_RANGE -> {

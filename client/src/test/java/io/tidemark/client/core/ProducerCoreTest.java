@@ -17,6 +17,7 @@ import io.tidemark.client.core.ProducerEffect.Succeeded;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.TransactionalProducer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -456,5 +457,20 @@ class ProducerCoreTest {
 
     assertEquals(
         "it has ended before topic 'topic' was found; check that it exists", failed.reason());
+  }
+
+  @Test
+  void a_late_producer_id_counts_although_its_request_was_repeated() {
+    ProducerFixture fresh = new ProducerFixture(SETTINGS);
+    fresh.leader(1, 1);
+    fresh.send("first");
+    AskProducerId first = fresh.take(AskProducerId.class).get(0);
+    fresh.pass(1_000);
+    assertEquals(List.of(first), fresh.take(AskProducerId.class));
+
+    var given = new ControllerResponse.ProducerIdGiven(ErrorCode.NONE, 78);
+    fresh.effects.addAll(fresh.core.idAnswered(first.requestId(), given, fresh.now));
+
+    assertEquals(78, batchOf(fresh.sent().get(0)).producerId());
   }
 }

@@ -15,6 +15,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.FetchResponse.CurrentLeader;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.record.Record;
@@ -74,6 +75,7 @@ public final class ProducerModel {
   private long now;
   private boolean topicAsked;
   private boolean idAsked;
+  private long idRequest;
   public int acknowledged;
   public int failed;
   public int refused;
@@ -249,9 +251,12 @@ public final class ProducerModel {
     if (idAsked) {
       idAsked = false;
       perform(
-          unknown && happens(0.3)
-              ? core.producerIdRefused()
-              : core.producerIdGiven(nextProducerId++, now));
+          core.idAnswered(
+              idRequest,
+              unknown && happens(0.3)
+                  ? new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "")
+                  : new ControllerResponse.ProducerIdGiven(ErrorCode.NONE, nextProducerId++),
+              now));
     }
   }
 
@@ -272,7 +277,8 @@ public final class ProducerModel {
         requests.get(send.leaderId()).add(send);
       } else if (effect instanceof ProducerEffect.AskTopic) {
         topicAsked = true;
-      } else if (effect instanceof ProducerEffect.AskProducerId) {
+      } else if (effect instanceof ProducerEffect.AskProducerId ask) {
+        idRequest = ask.requestId();
         idAsked = true;
       } else if (effect instanceof ProducerEffect.Succeeded success) {
         onSucceeded(success);

@@ -10,6 +10,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ProduceRequest;
 import io.tidemark.protocol.ProduceResponse;
 import io.tidemark.protocol.TransactionalProducer;
@@ -32,7 +33,7 @@ public final class SimProducer {
 
     void askTopic();
 
-    void askProducerId();
+    void askProducerId(long requestId);
   }
 
   private final String topic;
@@ -79,12 +80,8 @@ public final class SimProducer {
     core.begin(producer);
   }
 
-  public void idGiven(long id, long now) {
-    perform(core.producerIdGiven(id, now));
-  }
-
-  public void idRefused() {
-    perform(core.producerIdRefused());
+  public void idAnswered(long requestId, ControllerResponse response, long now) {
+    perform(core.idAnswered(requestId, response, now));
   }
 
   public void timePassed(long now) {
@@ -110,8 +107,8 @@ public final class SimProducer {
         }
       } else if (effect instanceof AskTopic) {
         shell.askTopic();
-      } else if (effect instanceof AskProducerId) {
-        shell.askProducerId();
+      } else if (effect instanceof AskProducerId ask) {
+        shell.askProducerId(ask.requestId());
       }
     }
   }
