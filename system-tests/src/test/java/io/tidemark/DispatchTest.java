@@ -37,7 +37,7 @@ class DispatchTest {
       List.of(
           new Exemption(
               "ActiveController ControllerRequest",
-              "refused: QuorumRequests gives them to the quorum, or to the backups",
+              "refused: ControllerReplicaCore gives them to the quorum, or to the backups",
               "RunBackupTask AddVoter DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
               "BrokerNode BrokerEffect",
@@ -125,7 +125,7 @@ class DispatchTest {
               "Accepted BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
                   + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"),
           new Exemption(
-              "QuorumRequests ControllerRequest",
+              "ControllerReplicaCore ControllerRequest",
               "the controller decides the others",
               "AlterAcls AlterPartition AlterPartitions AlterPartitionReassignment AlterTopicConfigs"
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"

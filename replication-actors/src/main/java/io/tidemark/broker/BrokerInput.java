@@ -3,7 +3,6 @@ package io.tidemark.broker;
 import io.tidemark.log.MendProgress;
 import io.tidemark.log.MissingRange;
 import io.tidemark.metadata.MetadataChange;
-import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.PartitionId;
@@ -15,12 +14,7 @@ import java.util.UUID;
 public sealed interface BrokerInput {
 
   /** New committed metadata. */
-  record MetadataChanged(MetadataChange change) implements BrokerInput {
-    /** The broker then compares all partitions with those that it knows. */
-    public MetadataChanged(MetadataImage image) {
-      this(MetadataChange.to(image));
-    }
-  }
+  record MetadataChanged(MetadataChange change) implements BrokerInput {}
 
   /**
    * The leader of the quorum has changed.

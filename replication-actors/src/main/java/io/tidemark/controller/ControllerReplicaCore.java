@@ -1,15 +1,21 @@
 package io.tidemark.controller;
 
+import static io.tidemark.controller.Refusal.refuse;
+
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.Voter;
+import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataFeed;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.MetadataSnapshot;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.NodeState;
 import io.tidemark.quorum.QuorumCore;
 import io.tidemark.quorum.QuorumEffect;
 import io.tidemark.quorum.QuorumInput;
 import io.tidemark.quorum.QuorumMember;
+import io.tidemark.quorum.VoterChange;
 import io.tidemark.replica.PendingRequests;
 import io.tidemark.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
@@ -33,8 +39,13 @@ public class ControllerReplicaCore {
   private final ControllerPort port;
   private final MemberGate gate;
   private final CommittedMetadata metadata;
-  private final ControllerActivation activation;
+
+  /** Null unless this member leads the quorum. */
+  private QuorumEffect.BecameLeader led;
+
+  /** Never, while the controller is not active. */
   private long tickAt = Long.MAX_VALUE;
+
   private long healAt;
 
   /**
@@ -49,7 +60,6 @@ public class ControllerReplicaCore {
     this.port = parts.port();
     this.gate = new MemberGate(parts, this::give);
     this.metadata = new CommittedMetadata(quorum, port, applied);
-    this.activation = new ControllerActivation(me.self());
   }
 
   /** The entrance for the requests of other members. */
@@ -58,31 +68,51 @@ public class ControllerReplicaCore {
   }
 
   public boolean isActive() {
-    return activation.isActive();
+    return tickAt != Long.MAX_VALUE;
   }
 
-  /** A request to the controller, whether this member is one or not. */
+  /** A request to the controller. Those about voters go to the quorum (KIP-853). */
   public void requested(ControllerRequest request, Consumer<ControllerResponse> answer) {
-    var view =
-        new QuorumRequests.View(quorum.isLeader(), isActive(), metadata.image(), quorum.voters());
-    QuorumRequests.Route route = QuorumRequests.route(request, view);
-    if (route instanceof QuorumRequests.ToController) {
-      control(new ControllerInput.Requested(pending.remember(answer), request));
-    } else if (route instanceof QuorumRequests.ToBackups backup) {
-      port.askBackups(backup.task(), answer);
-    } else if (route instanceof QuorumRequests.ChangeVoters voters) {
-      give(new QuorumInput.VoterChangeRequested(pending.remember(answer), voters.change()));
-    } else if (route instanceof QuorumRequests.Resign resign) {
+    if (request instanceof ControllerRequest.DescribeQuorum) {
+      answer.accept(
+          quorum.isLeader()
+              ? new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now()))
+              : refuse(
+                  ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum; ask its leader"));
+    } else if (request instanceof ControllerRequest.ResignController resign) {
       answer.accept(new ControllerResponse.Done(ErrorCode.NONE));
       give(new QuorumInput.DiskHangs(resign.brokerId()));
-    } else if (route instanceof QuorumRequests.Describe) {
-      answer.accept(
-          new ControllerResponse.QuorumDescribed(ErrorCode.NONE, quorum.describe(port.now())));
-    } else if (route instanceof QuorumRequests.Refuse refusal) {
-      answer.accept(refusal.response());
+    } else if (isActive() && request instanceof ControllerRequest.RunBackupTask task) {
+      port.askBackups(task, answer);
+    } else if (isActive() && request instanceof ControllerRequest.AddVoter add) {
+      addVoter(add.brokerId(), answer);
+    } else if (isActive() && request instanceof ControllerRequest.RemoveVoter remove) {
+      changeVoters(new VoterChange.Remove(remove.brokerId()), answer);
+    } else if (isActive()
+        && request instanceof ControllerRequest.UnregisterBroker gone
+        && quorum.voters().stream().anyMatch(it -> it.id() == gone.brokerId())) {
+      String reason = "broker %d is a voter; remove the voter first";
+      answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, gone.brokerId()));
     } else {
-      throw new IllegalArgumentException("unknown route " + route);
+      // The controller refuses each request while it is not active.
+      control(new ControllerInput.Requested(pending.remember(answer), request));
     }
+  }
+
+  private void addVoter(int id, Consumer<ControllerResponse> answer) {
+    Broker it = metadata.image().brokers().get(id);
+    if (metadata.image().nodes().of(id).mode() != NodeState.Mode.ACTIVE) {
+      String reason = "broker %d cannot vote, because it is draining or has no storage";
+      answer.accept(refuse(ErrorCode.INVALID_REQUEST, reason, id));
+    } else if (it == null) {
+      answer.accept(refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %d is not registered", id));
+    } else {
+      changeVoters(new VoterChange.Add(new Voter(id, it.directoryId(), it.address())), answer);
+    }
+  }
+
+  private void changeVoters(VoterChange change, Consumer<ControllerResponse> answer) {
+    give(new QuorumInput.VoterChangeRequested(pending.remember(answer), change));
   }
 
   public void decide(Decision decision, Consumer<ControllerResponse> answer) {
@@ -143,9 +173,9 @@ public class ControllerReplicaCore {
     } else if (effect instanceof QuorumEffect.TakeSnapshot) {
       MetadataImage image = metadata.image();
       give(new QuorumInput.SnapshotMade(image.nextOffset(), MetadataSnapshot.of(image)));
-    } else if (effect instanceof QuorumEffect.BecameLeader led) {
-      activation.becameLeader(led);
-      activation.activate(metadata.image()).ifPresent(this::activated);
+    } else if (effect instanceof QuorumEffect.BecameLeader leadership) {
+      led = leadership;
+      activate();
     } else if (effect instanceof QuorumEffect.LostLeadership) {
       deactivate();
     } else if (effect instanceof QuorumEffect.LeaderKnown known) {
@@ -153,7 +183,11 @@ public class ControllerReplicaCore {
     } else if (effect instanceof QuorumEffect.VotersAppended appended) {
       control(new ControllerInput.ControlRecordAppended(appended.offset()));
     } else if (effect instanceof QuorumEffect.AnswerVoterChange answer) {
-      pending.answer(answer.token(), QuorumRequests.responseOf(answer));
+      pending.answer(
+          answer.token(),
+          answer.error() == ErrorCode.NONE
+              ? new ControllerResponse.Done(ErrorCode.NONE)
+              : new ControllerResponse.Failed(answer.error(), answer.message()));
     } else if (effect instanceof QuorumEffect.AnswerVote answer) {
       pending.answer(answer.token(), answer.response());
     } else if (effect instanceof QuorumEffect.AnswerHello answer) {
@@ -186,31 +220,37 @@ public class ControllerReplicaCore {
 
   private void catchUp() {
     if (metadata.catchUp()) {
-      activation.activate(metadata.image()).ifPresent(this::activated);
+      activate();
       control(new ControllerInput.Committed(quorum.highWatermark()));
     }
   }
 
-  private void activated(ControllerInput.Activated it) {
+  /** A leader becomes active only after it has applied all records of earlier leaders. */
+  private void activate() {
+    if (led == null || isActive() || metadata.image().nextOffset() != led.firstOffset()) {
+      return;
+    }
     tickAt = port.now() + TICK_NANOS;
     healAt = port.now() + HEAL_NANOS;
     port.wakeAt(tickAt);
-    port.report(false, "broker " + me.self() + " is the active controller in epoch " + it.epoch());
-    control(it);
+    port.report(false, "broker " + me.self() + " is the active controller in epoch " + led.epoch());
+    control(new ControllerInput.Activated(led.epoch(), metadata.image(), led.firstOffset()));
     port.runBackups(true);
     announce(me.self());
   }
 
   private void deactivate() {
-    if (activation.lostLeadership()) {
+    led = null;
+    if (isActive()) {
       tickAt = Long.MAX_VALUE;
       port.runBackups(false);
       control(new ControllerInput.Deactivated());
     }
   }
 
+  /** Until this node is active, it would reject its broker's requests. */
   private void announce(int leader) {
-    if (activation.mayAnnounce(leader)) {
+    if (isActive() || leader != me.self()) {
       port.controllerMoved(leader, leader == me.self() ? me.address() : quorum.addressOf(leader));
     }
   }
@@ -223,12 +263,14 @@ public class ControllerReplicaCore {
     if (effect instanceof ControllerEffect.Reply reply) {
       pending.answer(reply.token(), reply.response());
     } else if (effect instanceof ControllerEffect.Append append) {
-      ByteBuffer batch = MetadataFeed.batchOf(append.records(), port.wallClockMs());
-      activation.epoch().ifPresent(epoch -> give(new QuorumInput.AppendRequested(epoch, batch)));
+      if (led != null) {
+        ByteBuffer batch = MetadataFeed.batchOf(append.records(), port.wallClockMs());
+        give(new QuorumInput.AppendRequested(led.epoch(), batch));
+      }
     } else if (effect instanceof ControllerEffect.AskLogEnd ask) {
       parts.network().askLogEnd(ask);
     } else if (effect instanceof ControllerEffect.ChangeVoters voters) {
-      give(new QuorumInput.VoterChangeRequested(pending.remember(answer -> {}), voters.change()));
+      changeVoters(voters.change(), answer -> {});
     } else if (effect instanceof ControllerEffect.Inform news) {
       port.report(false, news.message());
     } else if (effect instanceof ControllerEffect.Warn warning) {

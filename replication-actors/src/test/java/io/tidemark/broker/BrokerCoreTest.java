@@ -9,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.MendProgress;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.metadata.MetadataChange;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
@@ -80,7 +81,7 @@ class BrokerCoreTest {
     for (MetadataRecord record : records) {
       image = image.apply(image.nextOffset(), record);
     }
-    give(new BrokerInput.MetadataChanged(image));
+    give(new BrokerInput.MetadataChanged(MetadataChange.to(image)));
   }
 
   private void give(BrokerInput input) {
@@ -323,7 +324,7 @@ class BrokerCoreTest {
 
     give(new ReplicaNotice.ReplicaFailed(BAD, 3, "a bit flipped", true));
     cannotBeMended();
-    give(new BrokerInput.MetadataChanged(older));
+    give(new BrokerInput.MetadataChanged(MetadataChange.to(older)));
     passTo(10_000);
     assertTrue(effects.stream().noneMatch(BrokerEffect.QuarantineLog.class::isInstance));
 

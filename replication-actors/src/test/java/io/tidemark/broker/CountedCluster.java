@@ -211,7 +211,7 @@ final class CountedCluster {
           new BrokerCore(
               new BrokerCore.Setup(
                   registration, logs.keySet(), List.of(), 3, 5_000, CountedCluster.this::uuid));
-      give(new BrokerInput.MetadataChanged(image));
+      give(new BrokerInput.MetadataChanged(MetadataChange.to(image)));
       give(new BrokerInput.ControllerMoved(1, true));
       tick();
     }
@@ -337,9 +337,7 @@ final class CountedCluster {
     }
 
     private void answered(long requestId, ControllerResponse response) {
-      PartitionState state =
-          response instanceof ControllerResponse.PartitionAltered altered ? altered.state() : null;
-      step(new ReplicaInput.IsrAnswered(requestId, response.error(), state));
+      step(ReplicaInput.IsrAnswered.of(requestId, response));
     }
   }
 }

@@ -1,0 +1,122 @@
+package io.tidemark.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.log.LogEvent;
+import io.tidemark.metadata.MetadataImage;
+import io.tidemark.metadata.MetadataRecordCodec;
+import io.tidemark.protocol.ControllerRequest;
+import io.tidemark.protocol.ControllerRequest.AddVoter;
+import io.tidemark.protocol.ControllerRequest.DescribeQuorum;
+import io.tidemark.protocol.ControllerRequest.RemoveVoter;
+import io.tidemark.protocol.ControllerRequest.UnregisterBroker;
+import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.quorum.DirectoryCheck;
+import io.tidemark.quorum.QuorumCore;
+import io.tidemark.quorum.QuorumInput;
+import io.tidemark.quorum.QuorumMember;
+import io.tidemark.quorum.QuorumSettings;
+import io.tidemark.replica.PendingRequests;
+import io.tidemark.replica.ScenarioDisk;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** The only voter. It has just been elected, and waits for a read of its log. */
+class ControllerReplicaCoreTest {
+  private final ScenarioDisk disk = new ScenarioDisk();
+  private final Deque<LogEvent> writes = new ArrayDeque<>();
+  private final Deque<ByteBuffer> reads = new ArrayDeque<>();
+  private final List<Object> announced = new ArrayList<>();
+  private final ControllerReplicaCore core;
+
+  private interface Surroundings extends ControllerPort, ControllerPort.Network, MemberDirectory {}
+
+  ControllerReplicaCoreTest() {
+    Class<?>[] types = {Surroundings.class};
+    var all =
+        (Surroundings)
+            Proxy.newProxyInstance(
+                types[0].getClassLoader(),
+                types,
+                (it, method, with) -> called(method.getName(), with));
+    var me =
+        new QuorumMember(
+            1, new UUID(1, 0), "host1:1", List.of("host1:1"), QuorumMember.Bootstrap.TOGETHER);
+    var quorum = new QuorumCore(me, QuorumSettings.DEFAULT);
+    var controller = new ControllerCore(ControllerSettings.DEFAULT);
+    var check =
+        new DirectoryCheck(me.directoryId(), () -> 0, quorum::log, () -> MetadataImage.EMPTY);
+    var parts =
+        new ControllerParts(me, quorum, controller, check, new PendingRequests(), all, all, all);
+    core = new ControllerReplicaCore(parts, MetadataImage.EMPTY);
+    core.give(new QuorumInput.LogRecovered(disk.state()));
+    flush();
+    core.timePassed();
+    flush();
+  }
+
+  private Object called(String method, Object[] with) {
+    switch (method) {
+      case "persist" -> writes.add((LogEvent) with[0]);
+      case "read" -> reads.add(disk.read(disk.state(), (long) with[0], (long) with[1], 1 << 20));
+      case "controllerMoved" -> announced.add(with[0]);
+      default -> {
+        return method.equals("decode") ? MetadataRecordCodec.decode((byte[]) with[0]) : 0L;
+      }
+    }
+    return null;
+  }
+
+  private void flush() {
+    while (!writes.isEmpty()) {
+      disk.put(writes.remove());
+      core.give(new QuorumInput.LogPersisted(disk.state()));
+    }
+  }
+
+  private ErrorCode errorOf(ControllerRequest request) {
+    List<ControllerResponse> answers = new ArrayList<>();
+    core.requested(request, answers::add);
+    return answers.get(0).error();
+  }
+
+  @Test
+  void a_leader_announces_itself_and_changes_voters_only_after_it_has_applied_its_log() {
+    assertFalse(announced.contains(1));
+    assertEquals(ErrorCode.NONE, errorOf(new DescribeQuorum()));
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new AddVoter(2)));
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new RemoveVoter(1)));
+
+    core.wasRead(reads.remove());
+
+    assertEquals(1, Collections.frequency(announced, 1));
+    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, errorOf(new AddVoter(2)));
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(new RemoveVoter(1)), "the last voter");
+  }
+
+  @Test
+  void a_deposed_leader_neither_becomes_active_nor_describes_the_quorum() {
+    core.give(new QuorumInput.LogFailed());
+    core.wasRead(reads.remove());
+
+    assertFalse(core.isActive());
+    assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(new DescribeQuorum()));
+  }
+
+  @Test
+  void only_a_broker_that_does_not_vote_can_be_unregistered() {
+    core.wasRead(reads.remove());
+
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(new UnregisterBroker(1)));
+    assertEquals(ErrorCode.NONE, errorOf(new UnregisterBroker(2)));
+  }
+}
