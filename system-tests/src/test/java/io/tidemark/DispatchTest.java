@@ -152,7 +152,7 @@ class DispatchTest {
               "ReplicaCore ReplicaRequest",
               "the leader gets the others, and all other roles refuse them",
               "BackupRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
-                  + " ListOffsetsRequest OffsetsForLeaderEpochRequest ProduceRequest WriteMarkerRequest"),
+                  + " ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"),
           new Exemption("ReplicaCore Role", "it compares the idle roles by identity", "Idle"),
           new Exemption(
               "RequestGate GroupRequest",
