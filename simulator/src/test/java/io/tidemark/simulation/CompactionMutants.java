@@ -106,9 +106,16 @@ final class CompactionMutants {
       if (input instanceof ReplicaInput.Answered answered
           && answered.response() instanceof FetchResponse fetched) {
         FetchResponse.Cleaned part = fetched.cleaned();
+        LogState log = replica.log.state();
         FetchResponse.Cleaned same =
-            new FetchResponse.Cleaned(
-                part.highWatermark(), 1, part.tombstonesRemovedBelow(), part.end());
+            log.isHalfCopied() && part.highWatermark() >= log.cleaning().highWatermark()
+                ? new FetchResponse.Cleaned(
+                    log.cleaning().highWatermark(),
+                    1,
+                    log.cleaning().range().tombstonesRemovedBelow(),
+                    part.end())
+                : new FetchResponse.Cleaned(
+                    part.highWatermark(), 1, part.tombstonesRemovedBelow(), part.end());
         super.input(replica, new ReplicaInput.Answered(answered.requestId(), fetched.with(same)));
       } else {
         super.input(replica, input);

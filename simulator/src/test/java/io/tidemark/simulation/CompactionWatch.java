@@ -175,6 +175,9 @@ final class CompactionWatch implements Workload {
                 .formatted(holder, batch.leaderEpoch(), offset, original));
       }
     }
+    if (written.apply(batch.lastOffset()).batch().buffer().equals(batch.buffer())) {
+      return;
+    }
     for (Record record : batch.records()) {
       if (record.offset() >= from
           && !written.apply(record.offset()).batch().records().contains(record)) {

@@ -26,6 +26,9 @@ final class Simulation {
   /** Healing takes this much virtual time at most. */
   static final long TIMEOUT = 60_000 * MS;
 
+  /** Logs grow with the trouble, and a tiny cleaner needs the square of their length. */
+  private static final int MAX_TROUBLE_STEPS = 10_000;
+
   final Mix mix;
   final Rules rules;
   final ClusterTopology shape;
@@ -224,7 +227,8 @@ final class Simulation {
     if (mix.has(Trait.DISKS)) {
       SickDisk.strikeAny(this, new SeededRandom(SeededRandom.mix(seed)));
     }
-    while (trace.steps() < mix.steps() || now < faults.partitions().cleaning.busyUntil) {
+    while (trace.steps() < mix.steps()
+        || now < faults.partitions().cleaning.busyUntil && trace.steps() < MAX_TROUBLE_STEPS) {
       faults.due(trace.steps());
       step();
     }
