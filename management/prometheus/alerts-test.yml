@@ -146,6 +146,13 @@ tests:
       - {series: 'tidemark_machines_divergences_total{instance="b"}', values: '0x5 1x10'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkMachinesAreFaulty", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 2}]}
+  - name: TidemarkTimersAreParked
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_machines_timers_parked{instance="a"}', values: '0x5 3x10'}
+      - {series: 'tidemark_machines_timers_parked{instance="b"}', values: '0x10 3x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkTimersAreParked", alertstate="firing", severity="warning"})', eval_time: 13m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkBackupOverdue
     interval: 1m
     input_series:

@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: 'State machines on {{ $labels.instance }} have failed, or differ from their leader'
           description: An event handler throws, or is not deterministic. The dashboard names the machine and the reason.
+      - alert: TidemarkTimersAreParked
+        expr: tidemark_machines_timers_parked > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} timers or scheduled jobs keep failing on {{ $labels.instance }}'
+          description: They are kept and retried. The command 'tidemark timers' shows the reasons.
       - alert: TidemarkCompactionFails
         expr: tidemark_compaction_failed > 0
         for: 15m

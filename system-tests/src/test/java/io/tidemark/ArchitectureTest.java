@@ -25,6 +25,7 @@ class ArchitectureTest {
   /** The server's packages. Each may use only those before it. */
   private static final List<String> SERVER_LAYERS =
       List.of(
+          "clock",
           "replication",
           "metadata",
           "catalog",

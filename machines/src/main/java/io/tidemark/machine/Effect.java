@@ -48,8 +48,10 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Sends this machine a command after a delay, once, whichever nodes fail (M13). The timer never
-     * fires early. Its delay starts again with each new leader, so it needs no synchronized clocks.
+     * Sends this machine a command after a delay, once, whichever nodes fail. The timer never fires
+     * early, whatever the wall clocks show. Its delay continues across leaders and restarts, but
+     * not while all replicas are down. If the command fails, the timer is {@linkplain ParkedTimers
+     * parked}.
      *
      * @param key replaces this machine's timer with the same key
      * @param delay from zero to 100 years
@@ -64,7 +66,7 @@ public final class Effect<E, S, R> {
     }
 
     /**
-     * Like {@link #startTimer}, but fires when the leader's wall clock reaches a time. A new leader
+     * Like {@link #startTimer}, but fires when {@code Effects.now} reaches a time. So an outage
      * does not delay it.
      */
     public Builder<E, S> startTimerAt(String key, Command<? super S, ?> command, Instant time) {

@@ -55,7 +55,10 @@ public final class Effects<E, S> {
     return context.offset();
   }
 
-  /** The leader's wall clock. It never goes back for a machine, even with a new leader. */
+  /**
+   * The time that most nodes' clocks agree on. It does not go back for a machine, even with a new
+   * leader, unless most clocks are set back by more than 10 s.
+   */
   public Instant now() {
     return Instant.ofEpochMilli(context.timestampMs());
   }

@@ -64,6 +64,9 @@ public final class MachineRef<S> {
    * reply. Use it to repeat a command after an unknown outcome, or after the caller has restarted.
    * A command that fails does not use up its key.
    *
+   * <p>A key belongs to one command. With another class or other content, the call fails with
+   * {@code IDEMPOTENCY_KEY_REUSED}.
+   *
    * @param idempotencyKey 1 to 1,000 characters; kept for a day by default
    * @param <R> type of the reply
    */

@@ -138,7 +138,10 @@ public final class MachineType<E, S> {
     return with(settings.withMaxInMemory(machines));
   }
 
-  /** Keeps the replies of idempotency keys for this time; a day by default. */
+  /**
+   * Keeps the replies of idempotency keys for this time; a day by default. The time does not count
+   * while all replicas are down.
+   */
   public MachineType<E, S> withIdempotencyRetention(Duration retention) {
     requireAtLeast(1, retention.toMillis(), "idempotency retention in ms");
     return with(settings.withIdempotencyMs(retention.toMillis()));

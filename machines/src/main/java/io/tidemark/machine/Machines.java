@@ -13,11 +13,13 @@ import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
 import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.TopicName;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +80,11 @@ public final class Machines implements Extension {
   public static Machines connect(ActorSystem<?> system, List<String> bootstrap) {
     TidemarkClient.checkSettings(system.settings().config());
     ClusterNodes nodes = ClusterNodes.ofClientPorts(system, bootstrap);
-    return new Machines(system, null, topic -> new SessionClient(system, nodes, topic, -1));
+    Map<String, SessionClient> clients = new ConcurrentHashMap<>();
+    return new Machines(
+        system,
+        null,
+        topic -> clients.computeIfAbsent(topic, it -> new SessionClient(system, nodes, it, -1)));
   }
 
   /**
@@ -100,6 +106,15 @@ public final class Machines implements Extension {
               .formatted(type.name()));
     }
     return (MachineSet<S>) known.set();
+  }
+
+  /**
+   * Lists, retries and discards a type's failing timers. The caller need not run or know the type.
+   *
+   * @param type the type's name
+   */
+  public ParkedTimers parkedTimers(String type) {
+    return new ParkedTimers(type, clients.apply(TopicName.MACHINES + type)::call, timeout);
   }
 
   private <S> MachineSet<S> start(MachineType<?, S> type) {

@@ -85,6 +85,16 @@ record TypedLogic<E, S>(
   }
 
   @Override
+  public boolean isSameCommand(Payload first, Payload second) {
+    return commandOf(first).equals(commandOf(second));
+  }
+
+  private Object commandOf(Payload command) {
+    return codec.decode(
+        command, find(handlers.commands(), "Command", PayloadCodec.nameOf(command)).type(), false);
+  }
+
+  @Override
   public S apply(S state, Payload event) {
     var entry = find(handlers.events(), "Event", PayloadCodec.nameOf(event));
     return Objects.requireNonNull(

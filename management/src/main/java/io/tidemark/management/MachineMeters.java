@@ -28,6 +28,7 @@ final class MachineMeters {
         "machines.timers",
         "Timers that this node leads",
         it -> it.leads() ? it.state().timers() : 0);
+    gauge("machines.timers.parked", "Timers that fail on this leader", it -> it.state().parked());
     gauge(
         "machines.unavailable",
         "Machines that this node cannot serve",

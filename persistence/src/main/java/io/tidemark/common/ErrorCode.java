@@ -163,6 +163,8 @@ public enum ErrorCode {
   HANDLER_FAILED(1011, false),
   /** The leader cannot apply or read a machine's records. The call has changed nothing. */
   MACHINE_UNAVAILABLE(1012, false),
+  /** A command of another class or content has used the idempotency key. This one has not run. */
+  IDEMPOTENCY_KEY_REUSED(1020, false),
   /** The producer was closed, for example by a shutdown. Another producer can send the record. */
   PRODUCER_CLOSED(1003, false);
 

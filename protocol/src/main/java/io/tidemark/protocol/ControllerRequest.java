@@ -156,11 +156,12 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       long brokerEpoch,
       long metadataOffset,
       boolean wantShutdown,
-      @OptionalField List<PartitionId> loaded)
+      @OptionalField List<PartitionId> loaded,
+      ClockReading clock)
       implements ControllerRequest {
-    /** Of a broker without loaded standbys. */
+    /** Of a broker without loaded standbys, which has not read its clock. */
     public Heartbeat(int brokerId, long brokerEpoch, long metadataOffset, boolean wantShutdown) {
-      this(brokerId, brokerEpoch, metadataOffset, wantShutdown, List.of());
+      this(brokerId, brokerEpoch, metadataOffset, wantShutdown, List.of(), ClockReading.NONE);
     }
 
     @Override

@@ -125,16 +125,8 @@ public sealed interface ReplicaMessage {
       long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
-  /**
-   * The answer of a controller.
-   *
-   * @param clockMs the controller's clock in ms since the epoch; 0 when it is not included
-   */
+  /** The answer of a controller. */
   @ControlMessage.Name("controller-answered")
-  record ControllerAnswered(long requestId, ControllerResponse response, long clockMs)
-      implements ControlMessage {
-    public ControllerAnswered(long requestId, ControllerResponse response) {
-      this(requestId, response, 0);
-    }
-  }
+  record ControllerAnswered(long requestId, ControllerResponse response)
+      implements ControlMessage {}
 }

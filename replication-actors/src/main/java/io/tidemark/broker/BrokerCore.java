@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.BrokerEffect.AskController;
 import io.tidemark.broker.BrokerEffect.Report;
+import io.tidemark.clock.ClockOffsets;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.FeatureLevels;
@@ -116,6 +117,11 @@ public class BrokerCore {
       logQuarantined(done.partition(), now, out);
     } else if (input instanceof BrokerInput.DiskChecked checked) {
       diskChecked(checked, now, out);
+    } else if (input instanceof BrokerInput.ClockRead read) {
+      lifecycle
+          .clock
+          .read(read.wallClockMs(), now)
+          .ifPresent(it -> out.add(new Report(lifecycle.clock.isWrong(), it)));
     } else if (input instanceof BrokerInput.Mended mended) {
       mended(mended, now, out);
     } else if (input instanceof BrokerInput.RangeFetched answer) {
@@ -236,6 +242,9 @@ public class BrokerCore {
 
   private void answered(
       long requestId, ControllerResponse response, long now, List<BrokerEffect> out) {
+    if (response instanceof ControllerResponse.HeartbeatAnswered heartbeat) {
+      lifecycle.clock.answered(heartbeat.time(), now);
+    }
     if (reporting.awaits(requestId)) {
       reporting.end(now + ASK_AGAIN_NANOS);
       return;
@@ -483,6 +492,11 @@ public class BrokerCore {
   /** Returns whether the broker has shut down and takes no further actions. */
   public boolean isGone() {
     return lifecycle.phase() == BrokerLifecycle.Phase.GONE;
+  }
+
+  /** Gives the time that most nodes agree on. */
+  public ClockOffsets clock() {
+    return lifecycle.clock.offsets();
   }
 
   public UUID incarnation() {

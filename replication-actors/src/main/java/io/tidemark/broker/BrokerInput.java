@@ -65,6 +65,9 @@ public sealed interface BrokerInput {
    */
   record DiskChecked(long busyNanos, boolean full, long freeBytes) implements BrokerInput {}
 
+  /** The wall clock in ms since the epoch; expected before each {@link TimePassed}. */
+  record ClockRead(long wallClockMs) implements BrokerInput {}
+
   /** The replica's log is deleted. */
   record ReplicaErased(PartitionId partition) implements BrokerInput {}
 

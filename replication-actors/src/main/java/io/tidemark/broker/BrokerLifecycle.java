@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.clock.AgreedClock;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
@@ -39,6 +40,10 @@ final class BrokerLifecycle {
 
   private final RequestState request;
   private RegisterBroker registration;
+
+  /** Heartbeats carry its readings. */
+  final AgreedClock clock = new AgreedClock();
+
   private Phase phase = Phase.REGISTERING;
   private long brokerEpoch = -1;
   private boolean leaveRequested;
@@ -67,7 +72,8 @@ final class BrokerLifecycle {
                     brokerEpoch,
                     metadataOffset,
                     phase == Phase.LEAVING,
-                    loaded)));
+                    loaded,
+                    clock.reading(now))));
   }
 
   void setLoaded(Collection<PartitionId> standbys) {

@@ -23,7 +23,7 @@ import java.util.UUID;
  */
 public record Cut(Backup backup, MetadataImage metadata, Map<PartitionId, Part> partitions) {
 
-  private static final byte VERSION = 1;
+  private static final byte VERSION = 2;
   private static final int HEAD_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
   private static final int PART_BYTES = 5 * Long.BYTES + 2 * Integer.BYTES;
   private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
@@ -81,7 +81,13 @@ public record Cut(Backup backup, MetadataImage metadata, Map<PartitionId, Part> 
     if (in.remaining() < Integer.BYTES + HEAD_BYTES || in.getInt() != checksumOf(in)) {
       return null;
     }
-    NewerVersionException.check("backup", in.get(), VERSION);
+    byte version = in.get();
+    NewerVersionException.check("backup", version, VERSION);
+    if (version < VERSION) {
+      throw new IllegalArgumentException(
+          "the backup has format version %d, from a build before the first release. This version of Tidemark needs version %d. Restore it with the build that wrote it"
+              .formatted(version, VERSION));
+    }
     Backup backup = new Backup(uuid(in), in.getLong(), in.getLong());
     MetadataImage metadata = MetadataSnapshot.load(bytes(in), backup.id());
     Map<PartitionId, Part> partitions = new LinkedHashMap<>();

@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.clock.ClockPoll;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.controller.ControllerEffect.Append;
 import io.tidemark.controller.ControllerEffect.Reply;
@@ -41,6 +42,7 @@ final class ActiveController {
   private final BrokerSessions sessions;
   private final BrokerRegistration registration;
   private final LoadedStandbys standbys = new LoadedStandbys();
+  private final ClockPoll clocks;
   private final BrokerLiveness liveness;
   private final ProducerIdBlocks producerIds;
   private final PendingReplies pending;
@@ -73,7 +75,8 @@ final class ActiveController {
     sessions = new BrokerSessions(settings.sessionTimeout().toNanos(), nowNanos);
     latest.brokers().keySet().forEach(id -> sessions.recordHeartbeat(id, nowNanos));
     registration = new BrokerRegistration(sessions);
-    liveness = new BrokerLiveness(sessions, standbys, activated.nextOffset());
+    clocks = new ClockPoll(nowNanos);
+    liveness = new BrokerLiveness(sessions, standbys, clocks, activated.nextOffset());
     producerIds = new ProducerIdBlocks(latest.nextProducerId());
     pending = new PendingReplies(settings.maxPendingReplies());
     uncleanElections = new UncleanElections(latest, settings.sessionTimeout().toNanos());
@@ -159,6 +162,7 @@ final class ActiveController {
 
   /** Waits while earlier records are not committed, so that a slow quorum gets no extra work. */
   void heal(ControllerInput.Heal input, long nowNanos, List<ControllerEffect> effects) {
+    clocks.setVoters(input.voters().size());
     if (highWatermark >= healedAt) {
       MetadataBatchBuilder changes = new MetadataBatchBuilder(latest, standbys);
       List<ControllerEffect> afterwards = healing.step(input, changes, nowNanos);

@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Refusal.refuse;
 
+import io.tidemark.clock.ClockPoll;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.Broker;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
@@ -12,6 +13,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.Done;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
+import io.tidemark.protocol.MedianTime;
 import io.tidemark.protocol.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.protocol.MetadataRecord.BrokerUnfenced;
 import io.tidemark.protocol.MetadataRecord.LeaseRevoked;
@@ -27,11 +29,14 @@ final class BrokerLiveness {
   private final long firstOffset;
 
   private final LoadedStandbys standbys;
+  private final ClockPoll clocks;
 
   /**
    * @param firstOffset of this controller's records
    */
-  BrokerLiveness(BrokerSessions sessions, LoadedStandbys standbys, long firstOffset) {
+  BrokerLiveness(
+      BrokerSessions sessions, LoadedStandbys standbys, ClockPoll clocks, long firstOffset) {
+    this.clocks = clocks;
     this.standbys = standbys;
     this.sessions = sessions;
     this.firstOffset = firstOffset;
@@ -71,7 +76,8 @@ final class BrokerLiveness {
       sessions.statusChanged(id, changes.image().nextOffset());
     }
     Broker now = changes.image().brokers().get(id);
-    return new HeartbeatAnswered(ErrorCode.NONE, now.fenced(), now.shuttingDown());
+    MedianTime time = clocks.on(id, request.clock(), changes.image().brokers().size(), nowNanos);
+    return new HeartbeatAnswered(ErrorCode.NONE, now.fenced(), now.shuttingDown(), time);
   }
 
   /**

@@ -235,7 +235,7 @@ public final class Coordinator<Q, A, R extends CoordinatorRecord> {
   }
 
   /**
-   * @param wallClockMs ms since the epoch; if the clock jumps ahead, state expires too early
+   * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown
    */
   public List<CoordinatorEffect<A, R>> timePassed(long now, long wallClockMs) {
     if (retryAt <= now && !inFlight.isEmpty()) {

@@ -2,6 +2,7 @@ package io.tidemark.coordinator;
 
 import static io.tidemark.retry.RequestState.NEVER;
 
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataImage;
@@ -42,7 +43,7 @@ public final class CoordinatorCalls {
   public final int self;
   public MetadataImage image = MetadataImage.EMPTY;
   public long now;
-  public long wallClockMs;
+  public AgreedTime time = AgreedTime.exactly(0);
 
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final InFlightRequests<Question> calls;

@@ -1,5 +1,6 @@
 package io.tidemark.coordinator;
 
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
@@ -12,9 +13,8 @@ public interface CoordinatorCore {
    * Sets the time of the next input.
    *
    * @param now monotonic time in nanoseconds
-   * @param wallClockMs ms since the epoch
    */
-  CoordinatorCore at(long now, long wallClockMs);
+  CoordinatorCore at(long now, AgreedTime time);
 
   List<CoordinatorRuntimeEffect> imageChanged(MetadataImage image);
 

@@ -104,7 +104,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       readAgainAt = Long.MAX_VALUE;
       read(readFrom);
     }
-    perform(core.timePassed(calls.now, calls.wallClockMs));
+    perform(core.timePassed(calls.now, calls.time.isKnown() ? calls.time.earliestMs() : -1));
   }
 
   private void produced(ProduceResponse response, Deque<byte[]> rest, long firstOffset) {
@@ -238,7 +238,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
     int room = calls.maxBatchBytes(id) - RECORD_OVERHEAD_BYTES;
     do {
-      batch.append(calls.wallClockMs, null, ByteBuffer.wrap(records.remove()), List.of());
+      batch.append(calls.time.earliestMs(), null, ByteBuffer.wrap(records.remove()), List.of());
     } while (!records.isEmpty() && batch.estimatedBytes() + records.peek().length <= room);
     ask(
         new ProduceRequest(id, core.epoch(), Acks.ALL, batch.build(0, -1)),

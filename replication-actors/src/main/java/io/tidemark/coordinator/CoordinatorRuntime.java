@@ -1,5 +1,6 @@
 package io.tidemark.coordinator;
 
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.Request;
 import io.tidemark.protocol.Response;
@@ -31,9 +32,9 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   }
 
   @Override
-  public CoordinatorRuntime at(long now, long wallClockMs) {
+  public CoordinatorRuntime at(long now, AgreedTime time) {
     calls.now = now;
-    calls.wallClockMs = wallClockMs;
+    calls.time = time;
     return this;
   }
 

@@ -43,7 +43,7 @@ public interface CoordinatorShard<Q, A, R extends CoordinatorRecord> {
   default void restoreChanged(TopicRestore restore) {}
 
   /**
-   * @param wallClockMs ms since the epoch
+   * @param wallClockMs the agreed time in ms since the epoch; −1 while it is unknown
    */
   void timePassed(long now, long wallClockMs);
 

@@ -1,6 +1,7 @@
 package io.tidemark.standby;
 
 import io.tidemark.common.Header;
+import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.coordinator.CoordinatorLog;
 import io.tidemark.coordinator.CoordinatorRecord;
 import io.tidemark.protocol.Parts;
@@ -10,7 +11,6 @@ import io.tidemark.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongSupplier;
 
 /** Gives a leader's records their offsets, and passes them to its coordinator in groups. */
 final class RecordGroups implements StateLog {
@@ -25,19 +25,20 @@ final class RecordGroups implements StateLog {
   private final int epoch;
   private final CoordinatorLog<Group> log;
   private final RuntimeRecords committed;
-  private final LongSupplier wallClockMs;
+  private final CoordinatorCalls calls;
+  private LogClock clock;
   private List<Entry> open = new ArrayList<>();
   private int openBytes;
   private long uncommittedBytes;
   private long nextOffset;
-  private long timestamp;
 
   RecordGroups(
-      int epoch, CoordinatorLog<Group> log, RuntimeRecords committed, LongSupplier wallClockMs) {
+      int epoch, CoordinatorLog<Group> log, RuntimeRecords committed, CoordinatorCalls calls) {
     this.epoch = epoch;
     this.log = log;
     this.committed = committed;
-    this.wallClockMs = wallClockMs;
+    this.calls = calls;
+    this.clock = new LogClock(committed.timestamp, calls.now);
   }
 
   Group marker() {
@@ -47,6 +48,8 @@ final class RecordGroups implements StateLog {
 
   void startAt(long offset) {
     nextOffset = offset;
+    // Only now are the records of all earlier leaders applied.
+    clock = new LogClock(committed.timestamp, calls.now);
   }
 
   @Override
@@ -90,8 +93,7 @@ final class RecordGroups implements StateLog {
 
   @Override
   public long timestamp() {
-    timestamp = Math.max(Math.max(timestamp, committed.timestamp), wallClockMs.getAsLong());
-    return timestamp;
+    return clock.next(calls.time, calls.now);
   }
 
   @Override

@@ -48,8 +48,9 @@ public final class RuntimeRecords {
 
   /** Returns false for a record of the state. */
   boolean apply(Record record, Object attachment) {
-    timestamp = Math.max(timestamp, record.timestamp());
     ByteBuffer key = record.key();
+    // A leader writes its marker before it knows the log's time.
+    timestamp = key.equals(MARKER_KEY) ? timestamp : record.timestamp();
     if (!isOwn(record)) {
       return false;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.standby;
 
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.CoordinatorCalls;
@@ -92,9 +93,9 @@ public final class Standby implements CoordinatorCore {
   }
 
   @Override
-  public Standby at(long now, long wallClockMs) {
+  public Standby at(long now, AgreedTime time) {
     calls.now = now;
-    calls.wallClockMs = wallClockMs;
+    calls.time = time;
     return this;
   }
 
@@ -216,7 +217,7 @@ public final class Standby implements CoordinatorCore {
         log.isCaughtUp() && log.state.isHealthy(),
         log.applied(),
         log.runtime.sessions.size(),
-        calls.wallClockMs,
+        calls.time.earliestMs(),
         log.state.status());
   }
 
@@ -237,7 +238,7 @@ public final class Standby implements CoordinatorCore {
       reads.stop();
       load(true);
     }
-    if (leader == null && mayLead && partition.leader() == setup.self()) {
+    if (leader == null && mayLead && calls.time.isKnown() && partition.leader() == setup.self()) {
       leader = new StandbyLeader(partition.leaderEpoch(), log, calls, setup.sessionTimeoutNanos());
     }
     reads.advance();

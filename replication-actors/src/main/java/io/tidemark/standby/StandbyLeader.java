@@ -67,7 +67,7 @@ final class StandbyLeader {
             epoch,
             settings,
             records -> {
-              log = new RecordGroups(epoch, records, applied.runtime, () -> calls.wallClockMs);
+              log = new RecordGroups(epoch, records, applied.runtime, calls);
               return new Requests();
             });
     perform(core.start());
@@ -118,7 +118,7 @@ final class StandbyLeader {
       log.endGroup();
     }
     if (!stopped) {
-      perform(core.timePassed(calls.now, calls.wallClockMs));
+      perform(core.timePassed(calls.now, calls.time.earliestMs()));
     }
   }
 

@@ -30,7 +30,7 @@ public interface StateLog {
   /** Returns whether so much is uncommitted that work in the background should wait. */
   boolean isBusy();
 
-  /** The timestamp of the next record, in ms since the epoch. It never goes back (M13). */
+  /** The timestamp of the next record: the agreed time, in ms since the epoch (M18). */
   long timestamp();
 
   /** The highest version that all replicas have had. It never falls (M17). */

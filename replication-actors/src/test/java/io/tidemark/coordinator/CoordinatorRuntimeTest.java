@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.CoordinatorKinds;
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect.Send;
@@ -188,9 +189,9 @@ class CoordinatorRuntimeTest {
     ask(new CounterKind.Ping());
     CoordinatorRuntimeEffect first = effects.poll();
 
-    assertTrue(runtime.at(24_000_000_000L, 0).timePassed().contains(first));
+    assertTrue(runtime.at(24_000_000_000L, AgreedTime.exactly(0)).timePassed().contains(first));
     assertEquals(List.of(), errors());
-    runtime.at(25_000_000_000L, 0).timePassed();
+    runtime.at(25_000_000_000L, AgreedTime.exactly(0)).timePassed();
     assertEquals(List.of(ErrorCode.REQUEST_TIMED_OUT), errors());
   }
 

@@ -14,6 +14,9 @@ final class Machines private (val asJava: machine.Machines) {
 
   /** Starts a type on this node. Call it on each node at each start. */
   def init[S](machineType: MachineType[_, S]): MachineSet[S] = new MachineSet(asJava.init(machineType.asJava))
+
+  /** Lists, retries and discards the failing timers of the type with this name. */
+  def parkedTimers(machineType: String): ParkedTimers = new ParkedTimers(asJava.parkedTimers(machineType))
 }
 
 object Machines {
@@ -24,6 +27,13 @@ object Machines {
   /** Calls machines from outside of the cluster. `bootstrap` has `host:port` of some client ports. */
   def connect(system: ClassicActorSystemProvider, bootstrap: Iterable[String]): Machines =
     new Machines(machine.Machines.connect(typed(system), bootstrap.toList.asJava))
+}
+
+/** The timers of one type whose commands have failed. `retry` and `discard` return false without such a timer. */
+final class ParkedTimers private[scaladsl] (val asJava: machine.ParkedTimers) {
+  def list(): Future[Seq[machine.ParkedTimer]] = asJava.list().futureOf(_.asScala.toSeq)
+  def retry(machineId: String, key: String): Future[Boolean] = asJava.retry(machineId, key).futureOf(_.booleanValue)
+  def discard(machineId: String, key: String): Future[Boolean] = asJava.discard(machineId, key).futureOf(_.booleanValue)
 }
 
 /** All machines of one type. */
@@ -39,7 +49,7 @@ final class MachineRef[S] private[scaladsl] (val asJava: machine.MachineRef[S]) 
   /** Runs a command once, through retries and fail-overs. */
   def ask[R](command: Command[_ >: S, R]): Future[R] = asJava.ask(command).future
 
-  /** Runs a command, unless this machine has run one with the key. Then it returns that reply. */
+  /** Runs a command, unless this machine has run it with the key. Another command with that key fails. */
   def ask[R](command: Command[_ >: S, R], idempotencyKey: String): Future[R] = asJava.ask(command, idempotencyKey).future
 
   /** Reads linearizably. */

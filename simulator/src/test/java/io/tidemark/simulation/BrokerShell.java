@@ -121,6 +121,7 @@ final class BrokerShell {
     repairs.scrub();
     give(new BrokerInput.StandbysLoaded(standbySet.loaded(node.clock())));
     give(node.checkDisk());
+    give(new BrokerInput.ClockRead(sim.clocks.ownMs(node)));
     give(new BrokerInput.TimePassed());
     node.after(TICK, Kind.TIMER, "broker tick", this::tick);
   }
@@ -231,6 +232,9 @@ final class BrokerShell {
       toController(
           ask.request(),
           response -> {
+            if (sim.clocks.endsWith(response)) {
+              return;
+            }
             lastReceivedAt = ask.request() instanceof Heartbeat ? sim.now : lastReceivedAt;
             give(new BrokerInput.ControllerAnswered(ask.requestId(), response));
           });

@@ -79,7 +79,7 @@ final class CoordinatorRuntimeShell {
   }
 
   private CoordinatorCore core() {
-    return core.at(node.clock(), sim.now / MS + sim.wallClockJumpMs);
+    return core.at(node.clock(), sim.clocks.agreed(broker));
   }
 
   private void perform(List<CoordinatorRuntimeEffect> effects) {

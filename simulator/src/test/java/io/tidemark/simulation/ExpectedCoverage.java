@@ -56,6 +56,7 @@ final class ExpectedCoverage {
       "sweep-finished tombstones-removed copy-begun standby-reloaded machine-evicted"
           + " machine-COMMANDS-replied machine-COMMANDS-HANDLER_FAILED machine-READ-replied"
           + " machine-READ_LOCAL-replied machine-WATCH-replied"
+          + " fault-wrong-clock timer-parked machine-COMMANDS-IDEMPOTENCY_KEY_REUSED"
           + " machine-COMMANDS-unknown-SESSION_ENDED machine-COMMANDS-unknown-REQUEST_TIMED_OUT";
 
   private static final String JOURNAL =
@@ -98,7 +99,7 @@ final class ExpectedCoverage {
     List<String> names = new ArrayList<>();
 
     for (Fault.Kind kind : Fault.Kind.values()) {
-      if (!kind.needsCompaction() && !kind.needsHealing()) {
+      if (!kind.needsCompaction() && !kind.needsHealing() && kind != Fault.Kind.WRONG_CLOCK) {
         names.add(kind.counter());
       }
     }

@@ -40,6 +40,7 @@ record Fault(int index, long step, Kind kind, long salt) {
     FALSE_SUSPICION,
     CLOCK_JUMP,
     CLOCK_DRIFT,
+    WRONG_CLOCK,
     MISDIRECT,
     DAMAGE,
     CREATE_TOPIC,

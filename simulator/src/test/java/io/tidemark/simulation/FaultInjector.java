@@ -146,6 +146,7 @@ final class FaultInjector {
                   ? salt.below(salt.happens(0.3) ? 60_000 * MS : 500 * MS)
                   : -salt.below(50 * MS),
               1);
+      case WRONG_CLOCK -> sim.clocks.strike(node, salt);
       case CLOCK_DRIFT -> node.setClock(0, 0.7 + salt.below(60) * 0.01);
       default -> throw new IllegalStateException("no target is meant for " + kind);
     }

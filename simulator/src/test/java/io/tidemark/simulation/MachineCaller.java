@@ -94,9 +94,13 @@ final class MachineCaller implements SessionCore.Port {
         case 3, 4 -> read(Kind.READ_LOCAL, id);
         case 5, 6, 7 -> command(id, "try", "");
         case 8 -> command(id, "two", "");
-        case 9 -> command(id, "start", timer + " " + random.below(400));
+        case 9 ->
+            command(
+                id,
+                random.oneOf(List.of("start", "start", "faulty")),
+                timer + " " + random.below(400));
         case 10 -> command(id, random.oneOf(List.of("cancel", "clear", "throw")), timer);
-        case 11 -> command(id, "once", " k" + random.below(3));
+        case 11 -> command(id, "once", " k" + random.below(3) + " " + random.below(2));
         default -> command(id, "add", "");
       }
     }
@@ -105,7 +109,7 @@ final class MachineCaller implements SessionCore.Port {
 
   Call command(String id, String verb, String arguments) {
     Call call = new Call(Kind.COMMANDS, id, verb + " " + name + ++numbers + arguments);
-    return submit(call, verb.equals("once") ? arguments.strip() : "", 0);
+    return submit(call, verb.equals("once") ? arguments.split(" ")[1] : "", 0);
   }
 
   Call read(Kind kind, String id) {
@@ -173,6 +177,15 @@ final class MachineCaller implements SessionCore.Port {
             + "-"
             + (outcomeUnknown ? "unknown-" : "")
             + (error == null ? "replied" : error));
+    boolean isRefused = error == ErrorCode.IDEMPOTENCY_KEY_REUSED;
+    if (call.text.startsWith("once")
+        && (isRefused || error == null)
+        && watch.history(call.id).mayUseKey(call.id, call.text) == isRefused) {
+      throw new Violation(
+          "41",
+          call
+              + (isRefused ? " was refused, but is a retry" : " got the reply of another command"));
+    }
     if (error == null) {
       check(call, watch.history(call.id));
       seen.merge(watch.partitionOf(call.id), call.position, Math::max);

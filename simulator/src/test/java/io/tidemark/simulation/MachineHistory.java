@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +23,9 @@ final class MachineHistory {
   private final Map<String, List<Version>> versions = new HashMap<>();
   private final Map<String, String> stateAfter = new HashMap<>();
   private final Map<Character, Integer> lastOfCaller = new HashMap<>();
-  private final Set<String> idempotencyKeys = new HashSet<>();
+
+  /** The command of each idempotency key, by machine and key. */
+  private final Map<String, String> keys = new HashMap<>();
 
   /** The tag that each timer will fire, by machine and key. */
   private final Map<String, String> timers = new TreeMap<>();
@@ -41,6 +42,10 @@ final class MachineHistory {
       RecordBatch batch = log.at(read).batch();
       for (Record record : batch.records()) {
         if (record.headers().stream().anyMatch(it -> it.key().equals("type"))) {
+          require(
+              record.timestamp() < WallClocks.DAY_MS,
+              text(record.value()),
+              "has run at the time of a wrong clock");
           add(text(record.key()), text(record.value()), record.offset());
         }
       }
@@ -61,10 +66,11 @@ final class MachineHistory {
     require(stateAfter.put(tag, state) == null, event, "has run twice");
     versions(id).add(new Version(offset, state));
     switch (words[0]) {
-      case "start" -> timers.put(id + " " + words[2], "f" + tag);
+      case "start", "at", "faulty" -> timers.put(id + " " + words[2], "f" + tag);
       case "cancel" -> timers.remove(id + " " + words[2]);
       case "fire" -> require(tag.equals(timers.remove(id + " " + words[2])), event, "was not due");
-      case "once" -> require(idempotencyKeys.add(id + " " + words[2]), event, "repeats its key");
+      case "once" ->
+          require(keys.put(id + " " + words[2], event) == null, event, "repeats its key");
       case "try" -> require(!TagMachine.rejects(before), event, "saw another state than " + before);
       default -> {}
     }
@@ -109,6 +115,12 @@ final class MachineHistory {
       }
     }
     return false;
+  }
+
+  /** Whether this command's idempotency key is free, or belongs to one with the same arguments. */
+  boolean mayUseKey(String id, String command) {
+    String first = keys.getOrDefault(id + " " + command.split(" ")[2], command);
+    return TagMachine.argumentsOf(first).equals(TagMachine.argumentsOf(command));
   }
 
   Set<String> openTimers() {

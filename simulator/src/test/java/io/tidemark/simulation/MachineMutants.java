@@ -1,10 +1,14 @@
 package io.tidemark.simulation;
 
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineReply;
+import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.machine.core.Parked;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.ListOffsetsRequest;
@@ -380,6 +384,55 @@ final class MachineMutants {
         public void query(ByteBuffer query, Consumer<ByteBuffer> answer) {
           applyUncommitted();
           super.query(query, answer);
+        }
+      };
+    }
+  }
+
+  static final class FailedTimerDeleted extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public void timePassed() {
+          super.timePassed();
+          Parked it = ((MachinesStatus) status()).oldestParked();
+          if (it != null) {
+            command(
+                new MachineCall(
+                        MachineCall.Operation.DISCARD_TIMER,
+                        it.id(),
+                        it.key(),
+                        TagMachine.payload(""))
+                    .encode());
+          }
+        }
+      };
+    }
+  }
+
+  static final class OwnClockBelieved extends Rules {
+    @Override
+    AgreedTime time(AgreedTime agreed, long ownMs) {
+      return AgreedTime.exactly(ownMs);
+    }
+  }
+
+  static final class KeyFitsAnyCommand extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return new Wrapped(right) {
+        @Override
+        public ByteBuffer command(ByteBuffer command) {
+          ByteBuffer reply = super.command(command.duplicate());
+          if (reply == null
+              || MachineReply.decode(reply).error() != ErrorCode.IDEMPOTENCY_KEY_REUSED) {
+            return reply;
+          }
+          // The last character, 0 or 1, is all that differs from the first command's content.
+          ByteBuffer first = Parts.copyOf(command);
+          int last = first.limit() - 1;
+          return super.command(first.put(last, (byte) (first.get(last) ^ 1)));
         }
       };
     }

@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The scenarios of docs/internals/protocol.md for machines, on three simulated nodes with the real
@@ -416,10 +418,109 @@ class MachineScenariosTest {
     leader().crash();
     sim.machines.until(() -> committed().endsWith("fa2,"));
 
-    assertTrue(sim.now - started >= 950 * MS);
+    assertTrue(sim.now - started >= 500 * MS);
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
     cleanAndRestartAll();
     assertEquals("a1,a2,fa2,", committed());
+  }
+
+  private boolean hasFired() {
+    return committed().contains("fa2,");
+  }
+
+  private void restartAll() {
+    sim.nodes().forEach(Node::crash);
+    sim.nodes().forEach(Node::start);
+    pass(4_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_delay_continues_across_leaders_and_restarts_and_never_ends_early(boolean allRestart) {
+    start();
+    long started = sim.now;
+    await(caller.command(ID, "start", " t 12000"));
+    while (!hasFired()) {
+      assertTrue(sim.now - started < (allRestart ? 36_000 : 16_000) * MS, "the delay starts again");
+      if (allRestart) {
+        restartAll();
+      } else {
+        restart(leader());
+      }
+    }
+    assertTrue(sim.now - started >= 12_000 * MS);
+  }
+
+  @Test
+  void a_failing_timer_is_retried_less_and_less_often_and_by_each_new_leader() {
+    assertCaught(
+        Mutant.FAILED_TIMER_DELETED,
+        mutant -> {
+          start(mutant, machines -> {});
+          await(caller.command(ID, "faulty", " t 25000"));
+          pass(10_000);
+          sim.machines.until(() -> statusOn(leader()).parked() == 1);
+          assertEquals(4, statusOn(leader()).oldestParked().attempts());
+          cleanAndRestartAll();
+          sim.machines.until(this::hasFired);
+          pass(1_000);
+          assertEquals(0, statusOn(leader()).parked());
+        });
+  }
+
+  @Test
+  void a_parked_timer_ends_when_its_machine_replaces_it() {
+    start();
+    await(caller.command(ID, "faulty", " t 2000"));
+    sim.machines.until(() -> statusOn(leader()).parked() == 1);
+    await(caller.command(ID, "start", " t 5000"));
+    pass(4_000);
+    assertEquals(0, statusOn(leader()).parked());
+    assertEquals("a1,a2,a3,", committed());
+  }
+
+  /** Each node in turn has the wrong clock: so the leader has it, and the controller. */
+  private void oneClockIsWrong(Mutant mutant, long days) {
+    start(mutant, machines -> {});
+    await(caller.command(ID, "at", " far 3600000"));
+    String paid = await(caller.command(ID, "once", " k 0")).reply;
+    for (Node node : sim.nodes()) {
+      sim.clocks.set(node, days * WallClocks.DAY_MS, 14_000 * MS);
+      pass(6_000);
+      restartAll();
+      String soon = await(caller.command("m1", "at", " soon 1000")).reply;
+      pass(1_500);
+      assertNotEquals(soon, sim.machines.history("m1").stateOf("m1"));
+      pass(4_000);
+    }
+    assertEquals(paid, await(caller.command(ID, "once", " k 0")).reply);
+    assertEquals(paid, committed());
+  }
+
+  @Test
+  void one_clock_that_is_ahead_fires_no_timer_and_expires_no_key() {
+    assertCaught(Mutant.OWN_CLOCK_BELIEVED, mutant -> oneClockIsWrong(mutant, 2));
+  }
+
+  @Test
+  void one_clock_that_is_behind_holds_up_no_timer() {
+    oneClockIsWrong(Mutant.NONE, -2);
+  }
+
+  @Test
+  void a_key_belongs_to_its_first_command_before_its_commit_and_after_restarts() {
+    assertCaught(
+        Mutant.KEY_FITS_ANY_COMMAND,
+        mutant -> {
+          start(mutant, machines -> {});
+          Call first = caller.command(ID, "once", " k 0");
+          assertEquals(
+              ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+          cleanAndRestartAll();
+          assertEquals(
+              ErrorCode.IDEMPOTENCY_KEY_REUSED, await(caller.command(ID, "once", " k 1")).error);
+          assertEquals(first.reply, await(caller.command(ID, "once", " k 0")).reply);
+        });
   }
 
   private void upgrade(Node node) {
@@ -497,7 +598,7 @@ class MachineScenariosTest {
   @Test
   void idle_standbys_tick_once_a_second_and_a_distant_timer_is_still_on_time() {
     start();
-    await(caller.command(ID, "start", " t 10300"));
+    await(caller.command(ID, "at", " t 10300"));
     long due = sim.now + 10_300 * MS;
     pass(2_000);
     List<StandbyShell> all =

@@ -117,6 +117,9 @@ final class MachineWatch implements Workload {
       throw new Violation(
           "43", "%s has %d machines in its heap".formatted(node, machines.inMemory()));
     }
+    if (machines.parked() > 0) {
+      sim.coverage.count("timer-parked");
+    }
     if (machines.inMemory() < machines.machines()) {
       sim.coverage.count("machine-evicted");
     }

@@ -165,6 +165,12 @@ enum Mutant {
   READ_SEES_UNCOMMITTED(MachineMutants.ReadSeesUncommitted::new, Profile.MACHINES),
   /** A new leader lacks the timers. */
   TIMERS_NOT_RESTARTED(MachineMutants.TimersNotRestarted::new, Profile.MACHINES),
+  /** A timer whose command fails is deleted. */
+  FAILED_TIMER_DELETED(MachineMutants.FailedTimerDeleted::new, Profile.MACHINES),
+  /** Each node believes its own wall clock. */
+  OWN_CLOCK_BELIEVED(MachineMutants.OwnClockBelieved::new, Profile.MACHINES),
+  /** Any command with a used idempotency key gets the first one's reply. */
+  KEY_FITS_ANY_COMMAND(MachineMutants.KeyFitsAnyCommand::new, Profile.MACHINES),
   /** A directory counts because it has the right ID. */
   OLD_COPY_ACCEPTED(HealingMutants.OldCopyAccepted::new, Profile.OPERATIONS),
   /** Only the epochs keep old voters out after a forced recovery. */

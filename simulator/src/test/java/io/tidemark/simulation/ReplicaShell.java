@@ -130,7 +130,9 @@ final class ReplicaShell {
   }
 
   private void retain() {
-    give(new ReplicaInput.CheckRetention(sim.now / MS, node.space.nearlyFull()));
+    give(
+        new ReplicaInput.CheckRetention(
+            sim.clocks.agreed(broker).reachedMs(), node.space.nearlyFull()));
   }
 
   ReplicaCore core() {
@@ -190,7 +192,7 @@ final class ReplicaShell {
     refusals.put(
         token,
         () -> requester.accept(request.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped")));
-    give(new ReplicaInput.Asked(token, request, true, sim.now / MS + sim.wallClockJumpMs));
+    give(new ReplicaInput.Asked(token, request, true, sim.clocks.agreed(broker).latestMs()));
   }
 
   void perform(ReplicaEffect effect) {

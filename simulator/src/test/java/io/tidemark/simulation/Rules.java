@@ -6,6 +6,7 @@ import io.tidemark.archive.ArchivedLog;
 import io.tidemark.archive.LogRange;
 import io.tidemark.archive.PartitionFolder;
 import io.tidemark.broker.BrokerCore;
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.cluster.journal.Streams;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
@@ -171,6 +172,10 @@ class Rules {
 
   Streams streams(Simulation sim, JournalPort port) {
     return port;
+  }
+
+  AgreedTime time(AgreedTime agreed, long ownMs) {
+    return agreed;
   }
 
   ReplicatedState state(ReplicatedState state) {

@@ -51,6 +51,8 @@ final class Simulation {
   /** What the coordinators' time of day is ahead. */
   long wallClockJumpMs;
 
+  final WallClocks clocks = new WallClocks(this);
+
   final TransactionWatch transactions = new TransactionWatch(this);
   final Leases leases = new Leases(this);
   final LinkFaults links = new LinkFaults(this);

@@ -51,15 +51,41 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
               ? reject(state)
               : persist(List.of(payload("new " + words[1])), List.of());
       case "two" -> persist(List.of(payload("half h" + words[1]), command), List.of());
-      case "start" -> {
-        Payload later = payload("fire f%s %s".formatted(words[1], words[2]));
-        yield persist(
-            List.of(command), List.of(new Timer(words[2], later, Long.parseLong(words[3]), -1)));
+      case "start", "at", "faulty" -> persist(List.of(command), List.of(timer(words, context)));
+      case "fire" -> {
+        long now = context.timestampMs();
+        if (now >= Long.parseLong(words[3]) && now < Long.parseLong(words[4])) {
+          throw new IllegalStateException("the timer fails for a while");
+        }
+        yield persist(List.of(command), List.of());
       }
       case "cancel" -> persist(List.of(command), List.of(new Timer(words[2], null, -1, -1)));
       case "throw" -> throw new IllegalStateException("as the command says");
       default -> persist(List.of(command), List.of());
     };
+  }
+
+  /**
+   * The timer of "faulty" is due at once, and its command fails until the given time has passed.
+   */
+  private static Timer timer(String[] words, Context context) {
+    long ms = Long.parseLong(words[3]);
+    long now = context.timestampMs();
+    long failsMs = words[0].equals("faulty") ? ms : 0;
+    Payload later = payload("fire f%s %s %d %d".formatted(words[1], words[2], now, now + failsMs));
+    return words[0].equals("at")
+        ? new Timer(words[2], later, -1, now + ms)
+        : new Timer(words[2], later, ms - failsMs, -1);
+  }
+
+  /** The tags differ, as the bytes of a retry may. */
+  @Override
+  public boolean isSameCommand(Payload first, Payload second) {
+    return argumentsOf(text(first)).equals(argumentsOf(text(second)));
+  }
+
+  static String argumentsOf(String command) {
+    return command.split(" ", 3)[2];
   }
 
   private static Decision<String> reject(String state) {

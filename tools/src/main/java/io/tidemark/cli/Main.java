@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
       StatusCommand.class,
       RaiseLevelCommand.class,
       HistoryCommand.class,
+      TimersCommand.class,
       BackupCommand.class,
       RestoreCommand.class,
       DemoCommand.class,

@@ -4,15 +4,30 @@ import io.tidemark.record.NewerVersionException;
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * A command or a query for one machine, as a client sends it.
  *
- * @param idempotencyKey empty for none
+ * @param key the idempotency key, or the key of the timer that the operation names; empty for none
  */
-public record MachineCall(String id, String idempotencyKey, Payload message) {
+public record MachineCall(Operation operation, String id, String key, Payload message) {
   private static final int VERSION = 1;
   private static final int MAX_LENGTH = 1_000;
+  private static final List<Operation> OPERATIONS = List.of(Operation.values());
+
+  /** Calls carry the position of the constant, so add new ones at the end. */
+  public enum Operation {
+    /** Runs the application's handler. The runtime answers all others itself. */
+    HANDLE,
+    LIST_PARKED,
+    RETRY_TIMER,
+    DISCARD_TIMER
+  }
+
+  public MachineCall(String id, String idempotencyKey, Payload message) {
+    this(Operation.HANDLE, id, idempotencyKey, message);
+  }
 
   /**
    * Checks a text that becomes a part of a record's key.
@@ -41,7 +56,8 @@ public record MachineCall(String id, String idempotencyKey, Payload message) {
   }
 
   public ByteBuffer encode() {
-    return message.end(new FieldWriter().number(VERSION).text(id).text(idempotencyKey));
+    return message.end(
+        new FieldWriter().number(VERSION).number(OPERATIONS.indexOf(operation)).text(id).text(key));
   }
 
   /**
@@ -50,9 +66,16 @@ public record MachineCall(String id, String idempotencyKey, Payload message) {
   static MachineCall decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     NewerVersionException.check("call to a machine", (int) in.number(), VERSION);
+    long operation = in.number();
+    if (operation < 0 || operation >= OPERATIONS.size()) {
+      throw NewerVersionException.ofKind("call to a machine", operation);
+    }
     String id = checked("machine ID", in.text());
     String key = in.text();
     return new MachineCall(
-        id, key.isEmpty() ? key : checked("idempotency key", key), Payload.read(in));
+        OPERATIONS.get((int) operation),
+        id,
+        key.isEmpty() ? key : checked("idempotency key", key),
+        Payload.read(in));
   }
 }

@@ -22,9 +22,6 @@ import java.util.function.Consumer;
  * @param <S> type of the state
  */
 public final class MachineHost<S> implements ReplicatedState {
-  private static final int MAX_TIMERS_AT_ONCE = 2_000;
-  private static final long SOON_MS = 2_000;
-  private static final long POSTPONE_NANOS = 1_000_000_000;
 
   /** At least what the log adds to an event, besides its key and type. */
   private static final int RECORD_BYTES = 100;
@@ -36,13 +33,15 @@ public final class MachineHost<S> implements ReplicatedState {
   private final StateHost host;
   private final MachineProblems problems;
   private final MachineStore<S> store;
-  private final MachineTimers timers = new MachineTimers();
-  private final IdempotencyKeys keys = new IdempotencyKeys();
+  private final Stopwatch stopwatch;
+  private final MachineTimers timers;
+  private final IdempotencyKeys keys;
 
-  /** Null unless it leads; so is the writer. */
+  /** Null unless it leads; so are the next two. */
   private StateLog log;
 
   private MachineWriter<S> writer;
+  private DueTimers due;
   private long commands;
   private long failedCommands;
   private long earlierSnapshots;
@@ -55,6 +54,9 @@ public final class MachineHost<S> implements ReplicatedState {
     this.host = host;
     this.problems = new MachineProblems(host);
     this.store = new MachineStore<>(logic, host, problems, salt);
+    this.stopwatch = new Stopwatch(host);
+    this.timers = new MachineTimers(stopwatch);
+    this.keys = new IdempotencyKeys(logic, host, stopwatch);
   }
 
   @Override
@@ -66,10 +68,12 @@ public final class MachineHost<S> implements ReplicatedState {
       writer.committed((MachineState<S>) attachment);
     } else if (kind == 0) {
       store.apply(record);
-    } else if (kind == MachineTimers.KIND) {
+    } else if (kind == TimerRecord.KIND) {
       timers.apply(record);
-    } else if (kind == IdempotencyKeys.KIND) {
+    } else if (kind == KeyRecord.KIND) {
       keys.apply(record);
+    } else if (kind == Stopwatch.KIND) {
+      stopwatch.apply(record);
     } else {
       throw NewerVersionException.ofKind("record of a machine", kind);
     }
@@ -85,7 +89,9 @@ public final class MachineHost<S> implements ReplicatedState {
     log = leadersLog;
     writer = new MachineWriter<>(logic, host, log, problems);
     store.setLeading(true);
-    timers.lead(host.now());
+    stopwatch.setLeading(true);
+    due = new DueTimers(host, log, stopwatch, this::fire);
+    timers.scheduleAll(due);
   }
 
   @Override
@@ -95,7 +101,9 @@ public final class MachineHost<S> implements ReplicatedState {
     writer = null;
     log = null;
     store.setLeading(false);
-    timers.stepDown();
+    stopwatch.setLeading(false);
+    due.close();
+    due = null;
     keys.stepDown();
   }
 
@@ -111,13 +119,13 @@ public final class MachineHost<S> implements ReplicatedState {
   public ByteBuffer command(ByteBuffer bytes) {
     try {
       MachineCall call = decode(bytes);
+      if (call.operation() != MachineCall.Operation.HANDLE) {
+        return due.change(call);
+      }
       ByteBuffer key =
-          call.idempotencyKey().isEmpty()
-              ? null
-              : MachineRecords.key(IdempotencyKeys.KIND, call.id(), call.idempotencyKey());
-      ByteBuffer known = key == null ? null : keys.find(key);
-      if (known != null) {
-        return known;
+          call.key().isEmpty() ? null : MachineRecords.key(KeyRecord.KIND, call.id(), call.key());
+      if (key != null && keys.isUsed(key)) {
+        return keys.replyTo(call, key);
       }
       String full = host.diskFull();
       if (full != null) {
@@ -155,13 +163,12 @@ public final class MachineHost<S> implements ReplicatedState {
    * @param fired the cancellation of the timer that has sent the command; or null
    * @param key of the command's idempotency key; or null
    */
-  private ByteBuffer run(
-      MachineState<S> tip, Payload command, MachineTimers.Stored fired, ByteBuffer key) {
+  private ByteBuffer run(MachineState<S> tip, Payload command, TimerRecord fired, ByteBuffer key) {
     if (tip.state() == null) {
       throw store.unavailable(tip.id());
     }
     Outcome<S> outcome = CallFailure.guarded(() -> decide(tip, command));
-    List<MachineTimers.Stored> changes = outcome.timers();
+    List<TimerRecord> changes = outcome.timers();
     if (fired != null) {
       changes.add(0, fired);
     }
@@ -170,9 +177,15 @@ public final class MachineHost<S> implements ReplicatedState {
     if (key != null) {
       keys.requireRoom();
     }
-    append(tip, outcome, host.maxBytes() - RESERVE_BYTES - bytes);
+    MachineState<S> after = append(tip, outcome);
+    long room = host.maxBytes() - RESERVE_BYTES - bytes;
     if (key != null) {
-      keys.append(key, outcome.reply(), log);
+      room = keys.append(key, command, outcome.reply(), room, log);
+    }
+    if (outcome.isEmpty()) {
+      writer.appendDeletion(tip.id());
+    } else if (!outcome.events().isEmpty()) {
+      writer.snapshotIfDue(after, room);
     }
     commands++;
     return outcome.reply();
@@ -186,7 +199,7 @@ public final class MachineHost<S> implements ReplicatedState {
       List<Payload> events,
       List<S> states,
       boolean isEmpty,
-      List<MachineTimers.Stored> timers,
+      List<TimerRecord> timers,
       ByteBuffer reply) {}
 
   /** The leader applies the serialized events, as its followers will. */
@@ -200,10 +213,10 @@ public final class MachineHost<S> implements ReplicatedState {
       state = logic.apply(state, event);
       states.add(state);
     }
-    List<MachineTimers.Stored> changes = new ArrayList<>();
+    List<TimerRecord> changes = new ArrayList<>();
     for (MachineLogic.Timer timer : decision.timers()) {
       MachineCall.checked("key of a timer", timer.key());
-      changes.add(new MachineTimers.Stored(tip.id(), timer));
+      changes.add(new TimerRecord(tip.id(), timer, stopwatch.read()));
     }
     boolean isEmpty = !states.isEmpty() && state.equals(logic.empty());
     ByteBuffer reply = MachineReply.of(decision.reply().apply(state));
@@ -218,31 +231,20 @@ public final class MachineHost<S> implements ReplicatedState {
     for (Payload event : outcome.events()) {
       bytes += perRecord + 3L * event.type().length() + event.bytes().remaining();
     }
-    for (MachineTimers.Stored timer : outcome.timers()) {
+    for (TimerRecord timer : outcome.timers()) {
       ByteBuffer value = timer.value();
       bytes += RECORD_BYTES + timer.key().remaining() + (value == null ? 0 : value.remaining());
     }
     return bytes;
   }
 
-  private void append(MachineState<S> before, Outcome<S> outcome, long room) {
+  private MachineState<S> append(MachineState<S> before, Outcome<S> outcome) {
     MachineState<S> tip = before;
     for (int i = 0; i < outcome.events().size(); i++) {
       tip = writer.appendEvent(tip, outcome.events().get(i), outcome.states().get(i));
     }
-    outcome.timers().forEach(this::append);
-    if (outcome.isEmpty()) {
-      writer.appendDeletion(tip.id());
-    } else if (!outcome.events().isEmpty()) {
-      writer.snapshotIfDue(tip, room);
-    }
-  }
-
-  private void append(MachineTimers.Stored change) {
-    if (change.timer().command() != null || timers.exists(change)) {
-      log.append(change.key(), change.value(), List.of(), null);
-      timers.change(change, host.now());
-    }
+    outcome.timers().forEach(due::append);
+    return tip;
   }
 
   @Override
@@ -250,6 +252,10 @@ public final class MachineHost<S> implements ReplicatedState {
     ByteBuffer reply;
     try {
       MachineCall call = decode(bytes);
+      if (call.operation() != MachineCall.Operation.HANDLE) {
+        answer.accept(due == null ? null : due.list(call));
+        return;
+      }
       MachineState<S> tip = store.find(call.id());
       if (tip == null) {
         if (!store.load(call.id(), () -> query(bytes, answer))) {
@@ -290,55 +296,34 @@ public final class MachineHost<S> implements ReplicatedState {
     if (log == null || log.isBusy()) {
       return;
     }
-    keys.expire(logic.settings().idempotencyMs(), log);
+    keys.timePassed(log);
     if (host.diskFull() == null) {
-      for (MachineTimers.Stored due : timers.due(host.now(), log.timestamp(), MAX_TIMERS_AT_ONCE)) {
-        fireIfCurrent(due, log);
-      }
+
+      due.fireDue();
+      stopwatch.checkpointIfDue(Math.min(due.nextDelayEnd(), keys.nextExpiry()), log);
     }
   }
 
   /** The timer is removed in the group of the events that it causes, so it fires once. */
-  private void fire(MachineTimers.Stored due) {
-    MachineState<S> tip = newest(due.id());
+  private boolean fire(TimerRecord timer, Runnable loaded) {
+    MachineState<S> tip = newest(timer.id());
     if (tip == null) {
-      // It fires at once after the load, because the machine may soon leave the heap again.
-      timers.postpone(due, host.now() + POSTPONE_NANOS);
-      StateLog sameEpoch = log;
-      store.load(due.id(), () -> fireIfCurrent(due, sameEpoch));
-      return;
+      store.load(timer.id(), loaded);
+      return false;
     }
-    if (tip.state() == null) {
-      // Another leader may be able to run it.
-      timers.postpone(due, host.now() + POSTPONE_NANOS);
-      return;
-    }
-    String name = due.timer().key();
-    MachineTimers.Stored fired =
-        new MachineTimers.Stored(due.id(), new MachineLogic.Timer(name, null, -1, -1));
-    log.endGroup();
     try {
-      run(tip, due.timer().command(), fired, null);
+      run(tip, timer.timer().command(), timer.cancellation(), null);
+      return true;
     } catch (CallFailure e) {
       commands++;
       failedCommands++;
-      problems.note(
-          due.id(), "the command of its timer '%s' failed: %s".formatted(name, e.getMessage()));
-      append(fired);
-    }
-    log.endGroup();
-  }
-
-  private void fireIfCurrent(MachineTimers.Stored due, StateLog ofEpoch) {
-    if (log == ofEpoch && timers.isCurrent(due) && !log.isBusy()) {
-      fire(due);
+      throw e;
     }
   }
 
   @Override
   public boolean isDueSoon() {
-    return log != null
-        && timers.isAnyDue(host.now() + SOON_MS * 1_000_000, log.timestamp() + SOON_MS);
+    return due != null && due.isDueSoon();
   }
 
   @Override
@@ -358,6 +343,8 @@ public final class MachineHost<S> implements ReplicatedState {
         store.size(),
         store.inMemory(),
         timers.size(),
+        due == null ? 0 : due.parkedCount(),
+        due == null ? null : due.oldestParked(),
         commands,
         failedCommands,
         earlierSnapshots + (writer == null ? 0 : writer.snapshots()),

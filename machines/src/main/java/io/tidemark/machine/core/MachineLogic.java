@@ -38,6 +38,11 @@ public interface MachineLogic<S> {
 
   Decision<S> decide(S state, Payload command, Context context);
 
+  /** Returns whether two commands with different bytes have the same class and content. */
+  default boolean isSameCommand(Payload first, Payload second) {
+    return false;
+  }
+
   S apply(S state, Payload event);
 
   Payload query(S state, Payload query);

@@ -6,6 +6,8 @@ import java.util.Map;
  * The machines of one type on one replica.
  *
  * @param machines those with events; an empty machine does not count
+ * @param parked timers that have failed (M19); only a leader knows them
+ * @param oldestParked null without one
  * @param commands run here as the leader since the state was loaded, including failed ones
  * @param divergences snapshots that differed from this replica's own state (M16)
  * @param unavailable machines that this replica cannot serve (M15)
@@ -16,6 +18,8 @@ public record MachinesStatus(
     long machines,
     int inMemory,
     int timers,
+    int parked,
+    Parked oldestParked,
     long commands,
     long failedCommands,
     long snapshots,

@@ -203,7 +203,7 @@ class MachineTest {
   void the_partition_of_an_id_and_the_bytes_of_a_call_never_change() {
     ByteBuffer call = new MachineCall("a", "k", new Payload("T", MachineRecords.key("x"))).encode();
 
-    assertEquals("\2\2a\2k\2Tx", MachineRecords.text(call));
+    assertEquals("\2\0\2a\2k\2Tx", MachineRecords.text(call));
     assertEquals(
         List.of(15, 8, 6),
         Stream.of("a", "b", "visits").map(it -> MachineCall.partitionOf(it, 16)).toList());

@@ -137,6 +137,10 @@ public final class DashboardRoutes {
         requireLogin();
         yield EntityHistory.read(apiRequest);
       }
+      case "timers" -> {
+        requireLogin();
+        yield TimerRoutes.list(apiRequest, system);
+      }
       case "log-levels" ->
           CompletableFuture.completedFuture(
               Map.of("readOnly", rights != Rights.CHANGE, "levels", LogLevels.all()));
@@ -159,6 +163,8 @@ public final class DashboardRoutes {
       case "DELETE nodes" -> Repairs.control(apiRequest, ControllerRequest.UnregisterBroker::new);
       case "PUT drain" -> Repairs.control(apiRequest, ControllerRequest.DrainBroker::new);
       case "DELETE drain" -> Repairs.control(apiRequest, ControllerRequest.ActivateBroker::new);
+      case "PUT timers" -> TimerRoutes.retry(apiRequest, system);
+      case "DELETE timers" -> TimerRoutes.discard(apiRequest, system);
       case "PUT level" -> Repairs.raiseLevel(apiRequest);
       case "PUT pause" ->
           Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));

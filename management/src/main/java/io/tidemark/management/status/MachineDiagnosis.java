@@ -2,6 +2,8 @@ package io.tidemark.management.status;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.machine.core.Parked;
 import io.tidemark.management.status.Problem.Kind;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
@@ -42,6 +44,9 @@ final class MachineDiagnosis {
                     NumberText.count(it.state().divergences(), "snapshot"),
                     example(it)))
         .ifPresent(found::add);
+    first(report, it -> it.state().parked() > 0)
+        .map(it -> parked(node, it.state(), report))
+        .ifPresent(found::add);
     first(report, it -> it.silentMs() > BLOCKED_MS)
         .map(
             it ->
@@ -67,6 +72,24 @@ final class MachineDiagnosis {
                     node, it.substring(TopicName.MACHINES.length())))
         .ifPresent(found::add);
     return found;
+  }
+
+  private static Problem parked(int node, MachinesStatus first, NodeReport report) {
+    long all =
+        report.machines().stream()
+            .map(MachineReplica::state)
+            .filter(it -> it.type().equals(first.type()))
+            .mapToLong(MachinesStatus::parked)
+            .sum();
+    Parked oldest = first.oldestParked();
+    return Kind.TIMERS_PARKED.of(
+        "Node %d has parked %s of type '%s'. Timer '%s' of machine '%s' fails: %s",
+        node,
+        NumberText.count(all, "timer"),
+        first.type(),
+        oldest.key(),
+        oldest.id(),
+        oldest.reason().lines().findFirst().orElse(""));
   }
 
   private static Optional<MachineReplica> first(

@@ -14,7 +14,7 @@ import java.util.Locale;
 /** Finds the problems of one node. A pure core. */
 final class NodeDiagnosis {
   private static final long SLOW_FLUSH_MS = 250;
-  private static final long TOLERATED_SKEW_MS = 10_000;
+
   private static final int LOW_PERCENT = 10;
 
   private final ClusterView view;
@@ -220,20 +220,18 @@ final class NodeDiagnosis {
     }
   }
 
-  /** Compares with the median, because the clock of the node that looks may be the wrong one. */
   private void checkClock() {
-    long[] clocks =
-        view.peers().values().stream()
-            .filter(it -> it.report() != null)
-            .mapToLong(Peer::clockAheadMs)
-            .sorted()
-            .toArray();
-    long ahead = view.peer(id).clockAheadMs() - clocks[(clocks.length - 1) / 2];
-    if (Math.abs(ahead) > TOLERATED_SKEW_MS) {
+    long ahead = report.clock().aheadMs();
+    if (ahead != 0) {
       found.add(
           Kind.CLOCK_SKEW.of(
-              "The clock of node %d is %s %s the other nodes.",
-              id, NumberText.duration(Math.abs(ahead)), ahead > 0 ? "ahead of" : "behind"));
+              "The clock of node %d is %s %s %s.",
+              id,
+              NumberText.duration(Math.abs(ahead)),
+              ahead > 0 ? "ahead of" : "behind",
+              report.clock().disputed()
+                  ? "another node's, and no majority says which is right"
+                  : "the cluster's time"));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.management.status;
 
 import io.tidemark.broker.BrokerStatus;
+import io.tidemark.clock.ClockSkew;
 import io.tidemark.protocol.GroupResponse.ListedGroup;
 import java.util.List;
 
@@ -16,7 +17,8 @@ public record NodeReport(
     Disk disk,
     List<ListedGroup> groups,
     List<Integer> silent,
-    List<MachineReplica> machines) {
+    List<MachineReplica> machines,
+    ClockSkew clock) {
   /**
    * @param full whether the node rejects records for lack of space
    * @param flushMs mean time of the last flushes

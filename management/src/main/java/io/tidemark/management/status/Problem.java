@@ -59,7 +59,7 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "Wait if the lag shrinks. If it grows, check the node's disk, processor and network, and tidemark.replication.throttled-rate."),
     CLOCK_SKEW(
         Severity.WARNING,
-        "Synchronize the clocks, for example with NTP. Retention by time depends on them."),
+        "Synchronize the clocks, for example with NTP. Timers and retention use the time that most nodes agree on."),
     PARTITIONS_OFFLINE(Severity.CRITICAL, "Bring back the nodes whose replicas were in sync last."),
     UNDER_MIN_ISR(Severity.CRITICAL, "Bring back the missing replicas. Producers retry meanwhile."),
     MACHINES_NOT_STARTED(
@@ -68,6 +68,9 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
     MACHINES_BLOCKED(
         Severity.WARNING,
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),
+    TIMERS_PARKED(
+        Severity.WARNING,
+        "Deploy code that runs their commands: they are retried each minute. 'tidemark timers' lists, retries and discards them."),
     MACHINE_FAILED(
         Severity.WARNING,
         "Other replicas serve the machine. Deploy code that can apply its events to this node, and restart it."),

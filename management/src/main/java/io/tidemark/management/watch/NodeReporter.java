@@ -4,6 +4,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import io.tidemark.broker.BrokerStatus;
+import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.machine.core.MachinesStatus;
@@ -86,13 +87,14 @@ public final class NodeReporter implements Extension {
                                 space,
                                 listed,
                                 silent,
-                                machines())),
+                                machines(),
+                                ClusterClock.get(system).skew())),
             ReportServer.executorOf(system));
   }
 
   private List<MachineReplica> machines() {
     List<MachineReplica> found = new ArrayList<>();
-    long now = System.currentTimeMillis();
+    long now = ClusterClock.get(system).now().earliestMs();
     for (StandbyStatus it : node.standbys().status()) {
       if (it.state() instanceof MachinesStatus state) {
         found.add(

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerStatus;
+import io.tidemark.clock.ClockSkew;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.GroupState;
 import io.tidemark.common.PartitionState;
 import io.tidemark.log.Voter;
 import io.tidemark.machine.core.MachinesStatus;
+import io.tidemark.machine.core.Parked;
 import io.tidemark.management.status.NodeReport.Disk;
 import io.tidemark.management.status.Peer.Contact;
 import io.tidemark.management.status.Problem.Kind;
@@ -85,7 +87,13 @@ class StatusTest {
         id,
         Peer.of(
             new NodeReport(
-                600_000, broker, disk, id == 1 ? groups : List.of(), List.of(silent), List.of()),
+                600_000,
+                broker,
+                disk,
+                id == 1 ? groups : List.of(),
+                List.of(silent),
+                List.of(),
+                ClockSkew.NONE),
             0));
   }
 
@@ -192,10 +200,23 @@ class StatusTest {
     assertOnly(Kind.OBJECT_STORE_FAILED, "topic 'orders': the object /backup/a is missing");
   }
 
+  private Parked parked;
+
   private void runs(int id, boolean leads, long silentMs, int divergences, int unavailable) {
     var state =
         new MachinesStatus(
-            "show", 7, 5, 2, 0, 0, 0, divergences, unavailable, Map.of("hamlet", "no handler"));
+            "show",
+            7,
+            5,
+            2,
+            parked == null ? 0 : 2,
+            parked,
+            0,
+            0,
+            0,
+            divergences,
+            unavailable,
+            Map.of("hamlet", "no handler"));
     reportsShows(id, List.of(new MachineReplica(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
 
@@ -203,7 +224,10 @@ class StatusTest {
     var replicas = List.of(WHOLE, new ReplicaStatus(SHOWS, 0, 9, 9, null, false));
     var broker = new BrokerStatus(1, voters, replicas, List.of());
     peers.put(
-        id, Peer.of(new NodeReport(600_000, broker, SOUND, List.of(), List.of(), machines), 0));
+        id,
+        Peer.of(
+            new NodeReport(600_000, broker, SOUND, List.of(), List.of(), machines, ClockSkew.NONE),
+            0));
   }
 
   @Test
@@ -221,6 +245,11 @@ class StatusTest {
     assertOnly(Kind.MACHINE_DIVERGED, "On node 3, machines of type 'show' differed");
     runs(3, false, 20_000, 0, 0);
     assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
+    parked = new Parked("hamlet", "end", "Expire", 3, "no handler");
+    runs(3, true, 0, 0, 0);
+    assertOnly(
+        Kind.TIMERS_PARKED,
+        "2 timers of type 'show'. Timer 'end' of machine 'hamlet' fails: no handler");
     reportsShows(3, List.of());
     assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
   }
@@ -240,7 +269,11 @@ class StatusTest {
 
   @Test
   void clock_skew_can_be_attributed_to_the_local_node() {
-    List.of(2, 3).forEach(id -> peers.put(id, Peer.of(peers.get(id).report(), -300_000)));
+    BrokerStatus broker = peers.get(1).report().broker();
+    ClockSkew skew = new ClockSkew(300_000, false);
+    peers.put(
+        1,
+        Peer.of(new NodeReport(600_000, broker, SOUND, List.of(), List.of(), List.of(), skew), 0));
     assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
   }
 
@@ -339,7 +372,8 @@ class StatusTest {
                 SOUND,
                 List.of(),
                 List.of(),
-                List.of()),
+                List.of(),
+                ClockSkew.NONE),
             4_000));
     assertEquals(
         List.of(new Event(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),

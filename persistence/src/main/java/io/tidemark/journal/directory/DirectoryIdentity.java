@@ -36,8 +36,8 @@ public record DirectoryIdentity(
     FeatureLevel level) {
   public static final String META = "meta.properties";
 
-  /** The format version that this release writes, and the newest one that it can read. */
-  static final int FORMAT_VERSION = 1;
+  /** The format version that this release writes and reads. */
+  static final int FORMAT_VERSION = 2;
 
   private static final String FORMAT = "format.version";
   private static final String DIRECTORY = "directory.id";
@@ -174,6 +174,12 @@ public record DirectoryIdentity(
     int end = text.indexOf(CHECKSUM + "=");
     if (end >= 0 && !checksum(text.substring(0, end)).equals(meta.getProperty(CHECKSUM))) {
       throw unreadable(file, CHECKSUM);
+    }
+    if (version < FORMAT_VERSION) {
+      throw new StorageException(
+          ("Storage directory %s has format version %d, from a build before the first release. This version of Tidemark needs version %d."
+                  + " Run the build that wrote the directory, or start with an empty one. No file was changed.")
+              .formatted(directory, version, FORMAT_VERSION));
     }
     OptionalInt broker =
         meta.getProperty(BROKER) == null

@@ -353,7 +353,7 @@ class OfflineStorageTest {
       throws IOException {
     assertThrows(StorageException.class, () -> OfflineStorage.open(parent.resolve("none")));
     Path meta = directory.resolve("meta.properties");
-    Files.writeString(meta, Files.readString(meta).replace("format.version=1", "format.version=9"));
+    Files.writeString(meta, Files.readString(meta).replace("format.version=2", "format.version=9"));
 
     StorageException newer =
         assertThrows(StorageException.class, () -> OfflineStorage.open(directory));

@@ -186,7 +186,7 @@ class StorageDirectoryTest {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
       UUID id = directory.directoryId();
       assertEquals(
-          new DirectoryIdentity(1, id, OptionalInt.of(3), Optional.of(own), 0, FeatureLevel.NONE),
+          new DirectoryIdentity(2, id, OptionalInt.of(3), Optional.of(own), 0, FeatureLevel.NONE),
           directory.identity());
       UUID other = UUID.randomUUID();
 
@@ -203,21 +203,32 @@ class StorageDirectoryTest {
   void a_newer_format_is_refused() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
-    Files.writeString(meta, Files.readString(meta).replace("format.version=1", "format.version=2"));
+    Files.writeString(meta, Files.readString(meta).replace("format.version=2", "format.version=3"));
 
     String message = refusal(path(), NONE);
 
-    assertTrue(message.contains("format version 2"), message);
+    assertTrue(message.contains("format version 3"), message);
+  }
+
+  @Test
+  void an_older_format_is_refused() throws IOException {
+    StorageDirectory.open(path(), NONE).close();
+    Files.writeString(
+        path().resolve("meta.properties"), "format.version=1\ndirectory.id=0-0-0-0-1");
+
+    String message = refusal(path(), NONE);
+
+    assertTrue(message.contains("format version 1, from a build before"), message);
   }
 
   @Test
   void an_unreadable_identity_is_refused_and_kept() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
-    Files.writeString(meta, "format.version=1\n");
+    Files.writeString(meta, "format.version=2\n");
 
     assertTrue(refusal(path(), NONE).contains("directory.id"));
-    assertEquals("format.version=1\n", Files.readString(meta));
+    assertEquals("format.version=2\n", Files.readString(meta));
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.tidemark.broker.BrokerEffect;
 import io.tidemark.broker.BrokerInput;
 import io.tidemark.broker.BrokerStatus;
 import io.tidemark.broker.CoordinatorKinds;
+import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.controller.actor.ControllerReplica.ControllerMoved;
 import io.tidemark.controller.actor.ControllerReplica.ImageChanged;
 import io.tidemark.controller.actor.ControllerReplica.VotersKnown;
@@ -136,7 +137,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final LogDisk disk;
   private final DiskWork diskWork;
   private final BrokerCore core;
-  private final ClockCheck clock = new ClockCheck();
+  private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
   private final StatusBoard board = new StatusBoard();
   private final ActorRef<ControllerAnswered> answers;
   private final ActorRef<CoordinatorRuntimeActor.Command> coordinators;
@@ -144,7 +145,6 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final List<ActorRef<Left>> leaving = new ArrayList<>();
 
-  private final long origin = System.nanoTime();
   private Consumer<ReplicaMessage.ControllerAsk> controller;
   private long nextToken;
 
@@ -290,9 +290,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onControllerResponse(WrappedControllerResponse wrapped) {
-    clock
-        .compare(wrapped.answer().clockMs(), System.currentTimeMillis())
-        .ifPresent(report -> logger.warn(report));
+
     return run(
         new BrokerInput.ControllerAnswered(
             wrapped.answer().requestId(), wrapped.answer().response()));
@@ -317,12 +315,13 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
   }
 
   private Behavior<BrokerMessage> onNotice(ReplicaNotice notice) {
-    core.noticed(notice, System.nanoTime() - origin).forEach(this::perform);
+    core.noticed(notice, clock.nanos()).forEach(this::perform);
     return this;
   }
 
   private Behavior<BrokerMessage> run(BrokerInput input) {
-    core.on(input, System.nanoTime() - origin).forEach(this::perform);
+    core.on(input, clock.nanos()).forEach(this::perform);
+    clock.set(core.clock());
     return this;
   }
 
@@ -355,6 +354,7 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
 
     run(new BrokerInput.StandbysLoaded(running.loaded()));
     run(disk.check());
+    run(new BrokerInput.ClockRead(System.currentTimeMillis()));
     return run(new BrokerInput.TimePassed());
   }
 

@@ -231,8 +231,7 @@ public final class ControllerReplica extends AbstractBehavior<ReplicaMessage>
 
   private void onControllerAsk(ReplicaMessage.ControllerAsk ask) {
     core.requested(
-        ask.request(),
-        it -> ask.replyTo().tell(new ControllerAnswered(ask.requestId(), it, wallClockMs())));
+        ask.request(), it -> ask.replyTo().tell(new ControllerAnswered(ask.requestId(), it)));
   }
 
   private Behavior<ReplicaMessage> onDecide(Decide decide) {

@@ -11,6 +11,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.coordinator.CoordinatorCore;
 import io.tidemark.coordinator.CoordinatorRuntime;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
@@ -78,6 +79,7 @@ public final class CoordinatorRuntimeActor
   private final TimerScheduler<Command> timers;
   private final Setup setup;
   private final CoordinatorCore core;
+  private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
 
   private final ActorRef<ReplicaMessage.Reply> replies;
 
@@ -167,7 +169,7 @@ public final class CoordinatorRuntimeActor
   }
 
   private CoordinatorCore core() {
-    return core.at(System.nanoTime() - ORIGIN, System.currentTimeMillis());
+    return core.at(System.nanoTime() - ORIGIN, clock.now());
   }
 
   private Behavior<Command> perform(List<CoordinatorRuntimeEffect> effects) {

@@ -430,7 +430,11 @@ final class Groups {
     groups
         .values()
         .removeIf(
-            group -> !group.hasMembers() && group.pending.isEmpty() && isExpired(group, timeMs));
+            group ->
+                timeMs >= 0
+                    && !group.hasMembers()
+                    && group.pending.isEmpty()
+                    && isExpired(group, timeMs));
   }
 
   /**

@@ -55,7 +55,7 @@ final class TransactionStore {
   }
 
   void changed(TransactionMetadata transaction, long wallClockMs) {
-    transaction.updatedMs = wallClockMs;
+    transaction.updatedMs = wallClockMs < 0 ? transaction.updatedMs : wallClockMs;
     put(transaction);
     write(transaction.id);
   }

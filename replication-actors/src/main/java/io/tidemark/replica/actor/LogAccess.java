@@ -5,6 +5,7 @@ import akka.actor.typed.ChildFailed;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.log.BatchFinder;
 import io.tidemark.log.BatchReader;
 import io.tidemark.log.EntrySource;
@@ -66,6 +67,7 @@ public final class LogAccess {
   private final Executor forClients;
   private final Supplier<String> diskFull;
   private final LongSupplier freeBytes;
+  private final ClusterClock clock;
   private ActorRef<PartitionLog.Command> writer;
   private LogEvent writing;
   private LogState state = LogState.EMPTY;
@@ -84,6 +86,7 @@ public final class LogAccess {
     this.finder = new BatchFinder(place.source(), persistenceId);
     this.cache = new TailCache(place.cacheBudget());
     this.diskFull = place.diskFull();
+    this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = place.freeBytes();
     this.blocking =
         context.getSystem().dispatchers().lookup(DispatcherSelector.fromConfig(DISK_DISPATCHER));
@@ -166,7 +169,7 @@ public final class LogAccess {
   /** Runs one step of a pass, on another thread than the actor's. */
   CompletionStage<CleanerProgress> clean(Cleaner cleaner) {
     BatchSource source = sourceOf(cleaner.plan().log());
-    return offThread(() -> cleaner.step(source, System.currentTimeMillis()));
+    return offThread(() -> cleaner.step(source, clock.now().latestMs()));
   }
 
   /** Reads the batches from disk, on another thread than the actor's. */

@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.catalog.Catalogs;
 import io.tidemark.channel.DataChannels;
+import io.tidemark.clock.actor.ClusterClock;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.log.LogDamage;
 import io.tidemark.log.PartitionLog;
@@ -121,6 +122,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final TimerScheduler<ReplicaMessage> timers;
   private final ReplicaCore core;
   private final LogAccess log;
+  private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
 
   private final DataChannels channels;
   private final PendingRequests pendingRequests;
@@ -260,7 +262,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       node.running().askStandby(call, response -> caller.accept((ReplicaResponse) response));
       return this;
     }
-    return run(new ReplicaInput.Asked(token, request, internal, System.currentTimeMillis()));
+    return run(new ReplicaInput.Asked(token, request, internal, clock.stampMs()));
   }
 
   private Behavior<ReplicaMessage> onAwaitRecords(AwaitRecords await) {
@@ -280,14 +282,12 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private Behavior<ReplicaMessage> onCheckRetention(CheckRetention tick) {
-    return run(
-        new ReplicaInput.CheckRetention(System.currentTimeMillis(), log.disk().nearlyFull()));
+    return run(new ReplicaInput.CheckRetention(clock.now().reachedMs(), log.disk().nearlyFull()));
   }
 
   private Behavior<ReplicaMessage> onCheckCompaction(CheckCompaction tick) {
     return run(
-        new ReplicaInput.CheckCompaction(
-            System.currentTimeMillis(), log.disk(), UUID.randomUUID()));
+        new ReplicaInput.CheckCompaction(clock.now().reachedMs(), log.disk(), UUID.randomUUID()));
   }
 
   private Behavior<ReplicaMessage> onCleanerStepped(CleanerStepped step) {

@@ -2,6 +2,7 @@ package io.tidemark.testkit.simulation;
 
 import static io.tidemark.testkit.simulation.VirtualTime.MS;
 
+import io.tidemark.clock.AgreedTime;
 import io.tidemark.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.core.MachineLogic;
@@ -118,7 +119,7 @@ final class ModelNode {
   private void input(Standby own, Function<Standby, List<CoordinatorRuntimeEffect>> input) {
     if (own != null && own == process) {
       input
-          .apply(own.at(time.now(), START_MS + skewMs + time.now() / MS))
+          .apply(own.at(time.now(), AgreedTime.exactly(START_MS + skewMs + time.now() / MS)))
           .forEach(effect -> perform(own, effect));
     }
   }

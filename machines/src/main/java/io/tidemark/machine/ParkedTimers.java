@@ -1,0 +1,121 @@
+package io.tidemark.machine;
+
+import io.tidemark.client.core.SessionCall;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.machine.core.MachineCall;
+import io.tidemark.machine.core.MachineCall.Operation;
+import io.tidemark.machine.core.MachineReply;
+import io.tidemark.machine.core.Parked;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.protocol.Parts;
+import io.tidemark.protocol.SessionRequest.Kind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * The timers of one type whose commands have failed. The leader retries each after a second, then
+ * less often, and at least once a minute. Each new leader retries it at once. It stays until it
+ * succeeds, its machine cancels or replaces it, or you discard it.
+ *
+ * <p>Thread-safe. Calls fail with {@link MachineException}, at the latest after {@code
+ * tidemark.client.api-timeout}.
+ */
+public final class ParkedTimers {
+  private final String type;
+  private final Consumer<SessionCall> client;
+  private final Duration timeout;
+
+  ParkedTimers(String type, Consumer<SessionCall> client, Duration timeout) {
+    this.type = type;
+    this.client = client;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Asks each partition's leader for its parked timers, the oldest first. A partition lists at most
+   * 1,000, and fewer if their reasons are long. Later ones appear when those have ended.
+   */
+  public CompletionStage<List<ParkedTimer>> list() {
+    return listFrom(0, new ArrayList<>());
+  }
+
+  private CompletionStage<List<ParkedTimer>> listFrom(int partition, List<ParkedTimer> found) {
+    AtomicInteger partitions = new AtomicInteger();
+    IntUnaryOperator route =
+        count -> {
+          partitions.set(count);
+          return partition;
+        };
+    return call(Operation.LIST_PARKED, "*", "", route)
+        .thenCompose(
+            list -> {
+              for (Parked it : Parked.decode(list)) {
+                found.add(
+                    new ParkedTimer(it.id(), it.key(), it.command(), it.attempts(), it.reason()));
+              }
+              return partition + 1 < partitions.get()
+                  ? listFrom(partition + 1, found)
+                  : CompletableFuture.completedFuture(List.copyOf(found));
+            });
+  }
+
+  /**
+   * Starts a parked timer's next attempt now, and does not wait for its result.
+   *
+   * @return false if the machine has no such timer, or it is not due yet
+   */
+  public CompletionStage<Boolean> retry(String machineId, String key) {
+    return change(Operation.RETRY_TIMER, machineId, key);
+  }
+
+  /**
+   * Removes a parked timer for good. Its command never runs.
+   *
+   * @return false if the machine has no such timer, or it is not due yet
+   */
+  public CompletionStage<Boolean> discard(String machineId, String key) {
+    return change(Operation.DISCARD_TIMER, machineId, key);
+  }
+
+  private CompletionStage<Boolean> change(Operation operation, String id, String key) {
+    MachineCall.checked("machine ID", id);
+    MachineCall.checked("key of a timer", key);
+    return call(operation, id, key, count -> MachineCall.partitionOf(id, count))
+        .thenApply(found -> Boolean.valueOf(found.type()));
+  }
+
+  private CompletionStage<Payload> call(
+      Operation operation, String id, String key, IntUnaryOperator route) {
+    CompletableFuture<Payload> result = new CompletableFuture<>();
+    SessionCall.Callback callback =
+        new SessionCall.Callback() {
+          @Override
+          public void replied(ByteBuffer bytes, long position) {
+            MachineReply reply = MachineReply.decode(bytes);
+            if (reply.error() == ErrorCode.NONE) {
+              result.complete(reply.value());
+            } else {
+              failed(reply.error(), false, reply.reason());
+            }
+          }
+
+          @Override
+          public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
+            String message = "A call to the parked timers of type '%s' failed: %s";
+            result.completeExceptionally(
+                new MachineException(error, outcomeUnknown, message.formatted(type, reason)));
+          }
+        };
+    Kind kind = operation == Operation.LIST_PARKED ? Kind.READ : Kind.COMMANDS;
+    ByteBuffer body = new MachineCall(operation, id, key, new Payload("", Parts.NONE)).encode();
+    client.accept(new SessionCall(kind, route, body, 0, timeout.toNanos(), callback));
+    return result;
+  }
+}

@@ -1,0 +1,43 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.stream.FieldReader;
+import io.tidemark.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Work without a caller that has failed, and waits for its next attempt (M19).
+ *
+ * @param id of its machine
+ * @param command the stored type of its command
+ * @param attempts by this leader
+ */
+public record Parked(String id, String key, String command, long attempts, String reason) {
+
+  /** Writes the first ones, as far as they fit. */
+  static Payload encode(List<Parked> all, int maxBytes) {
+    List<ByteBuffer> entries = new ArrayList<>();
+    int room = maxBytes / 2;
+    for (Parked it : all) {
+      FieldWriter out = new FieldWriter().text(it.id).text(it.key).text(it.command);
+      ByteBuffer entry = out.number(it.attempts).text(it.reason).toBuffer();
+      room -= entry.remaining();
+      if (room < 0) {
+        break;
+      }
+      entries.add(entry);
+    }
+    return new Payload("", new FieldWriter().list(entries, FieldWriter::bytes).toBuffer());
+  }
+
+  /** Each entry has a length, so a later release can add fields. */
+  public static List<Parked> decode(Payload list) {
+    return new FieldReader(list.bytes())
+        .list(
+            all -> {
+              FieldReader in = new FieldReader(all.bytes());
+              return new Parked(in.text(), in.text(), in.text(), in.number(), in.text());
+            });
+  }
+}

@@ -1,0 +1,52 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.protocol.Parts;
+import io.tidemark.record.NewerVersionException;
+import io.tidemark.stream.FieldReader;
+import io.tidemark.stream.FieldWriter;
+import java.nio.ByteBuffer;
+
+/**
+ * The start or the cancellation of a machine's timer, as it is in the log. It has a key of its own,
+ * and needs no other record.
+ *
+ * @param startedMs on the partition's {@code Stopwatch}
+ */
+record TimerRecord(String id, MachineLogic.Timer timer, long startedMs) {
+  static final char KIND = 't';
+  private static final int VERSION = 1;
+
+  static ByteBuffer keyOf(String id, String name) {
+    return MachineRecords.key(KIND, id, name);
+  }
+
+  ByteBuffer key() {
+    return keyOf(id, timer.key());
+  }
+
+  TimerRecord cancellation() {
+    return new TimerRecord(id, new MachineLogic.Timer(timer.key(), null, -1, -1), startedMs);
+  }
+
+  /** Null for a cancellation. */
+  ByteBuffer value() {
+    if (timer.command() == null) {
+      return null;
+    }
+    FieldWriter out = new FieldWriter().number(VERSION).number(startedMs);
+    out.number(timer.delayMs()).number(timer.atMs());
+    return timer.command().end(out.text(id).text(timer.key()));
+  }
+
+  static TimerRecord read(ByteBuffer value) {
+    FieldReader in = new FieldReader(Parts.copyOf(value));
+    NewerVersionException.check("timer", (int) in.number(), VERSION);
+    long startedMs = in.number();
+    long delayMs = in.number();
+    long atMs = in.number();
+    String id = in.text();
+    String key = in.text();
+    return new TimerRecord(
+        id, new MachineLogic.Timer(key, Payload.read(in), delayMs, atMs), startedMs);
+  }
+}

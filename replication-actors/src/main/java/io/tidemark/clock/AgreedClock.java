@@ -1,0 +1,105 @@
+package io.tidemark.clock;
+
+import static io.tidemark.clock.ClockOffsets.NANOS_PER_MS;
+import static io.tidemark.clock.ClockOffsets.UNKNOWN;
+
+import io.tidemark.protocol.ClockReading;
+import io.tidemark.protocol.MedianTime;
+import java.util.Optional;
+
+/**
+ * A node's part of the agreed time. It follows the results of {@link ClockPoll}, but believes a
+ * jump only after it has lasted, as NTP does. That protects a single node, and hides late answers.
+ * A pure core; {@code now} is monotonic, in nanoseconds.
+ */
+public final class AgreedClock {
+  private static final long JUMP_NANOS = 5_000_000_000L;
+
+  /** For a jump ahead that only one clock shows: it makes things expire. */
+  private static final long LONE_JUMP_NANOS = 60_000_000_000L;
+
+  private ClockOffsets offsets = UNKNOWN;
+
+  /** Whether several clocks have agreed on {@link #offsets}. */
+  private boolean isConfirmed;
+
+  /** The offsets before the last jump. */
+  private ClockOffsets earlier = UNKNOWN;
+
+  /** A jump that has not lasted long enough. */
+  private ClockOffsets candidate = UNKNOWN;
+
+  private long candidateSince;
+  private long wallClockMs;
+
+  /** −1 before the first reading. */
+  private long readAt = -1;
+
+  private long reportedMs;
+
+  /** Takes the node's wall clock. Returns a message for the log when its error has changed. */
+  public Optional<String> read(long ownMs, long now) {
+    wallClockMs = ownMs;
+    readAt = now;
+    long aheadMs = ClockSkew.of(ownMs, offsets.at(now, ownMs)).aheadMs();
+    if (Math.abs(aheadMs - reportedMs) <= ClockSkew.REPORTED_MS) {
+      return Optional.empty();
+    }
+    reportedMs = aheadMs;
+    return Optional.of(
+        aheadMs == 0
+            ? "This node's clock agrees with the cluster's time again"
+            : ("This node's clock is %d s %s the cluster's time, which timers and retention use."
+                    + " Synchronize the clocks of all nodes, for example with NTP")
+                .formatted(Math.abs(aheadMs) / 1_000, aheadMs > 0 ? "ahead of" : "behind"));
+  }
+
+  /** The node's clock, for a heartbeat. */
+  public ClockReading reading(long now) {
+    if (readAt < 0) {
+      return ClockReading.NONE;
+    }
+    long ownMs = wallClockMs + (now - readAt) / NANOS_PER_MS;
+    return new ClockReading(ownMs, isConfirmed && offsets.at(now, ownMs).earliestMs() == ownMs);
+  }
+
+  /** Takes the answer to any heartbeat, also a late one. */
+  public void answered(MedianTime median, long now) {
+    if (median.clocks() == 0) {
+      return;
+    }
+    long nowMs = now / NANOS_PER_MS;
+    ClockOffsets heard =
+        new ClockOffsets(median.earliestMs() - nowMs, median.latestMs() - nowMs, true);
+    boolean isLone = median.clocks() == 1;
+    if (!heard.isNear(offsets)) {
+      candidateSince = heard.isNear(candidate) ? candidateSince : now;
+      candidate = heard;
+      if (now - candidateSince < waitBefore(heard, isLone)) {
+        return;
+      }
+      earlier = offsets;
+      isConfirmed = false;
+    }
+    offsets = heard;
+    candidate = UNKNOWN;
+    isConfirmed = isLone ? isConfirmed : median.earliestMs() == median.latestMs();
+  }
+
+  private long waitBefore(ClockOffsets jump, boolean isLone) {
+    if (!offsets.isKnown() || !isConfirmed && !isLone) {
+      return 0;
+    }
+    boolean isAhead = jump.earliestMs() > offsets.earliestMs() && !jump.isNear(earlier);
+    return isLone && isAhead ? LONE_JUMP_NANOS : JUMP_NANOS;
+  }
+
+  /** Returns whether the last message of {@link #read} was a warning. */
+  public boolean isWrong() {
+    return reportedMs != 0;
+  }
+
+  public ClockOffsets offsets() {
+    return offsets;
+  }
+}

@@ -1,0 +1,20 @@
+package io.tidemark.clock;
+
+/**
+ * The time by the clocks of most nodes, in ms since the epoch. It is a range only while no majority
+ * agrees, as with two nodes whose clocks differ.
+ *
+ * @param earliestMs most clocks have reached this time
+ * @param latestMs most clocks have not passed this time
+ * @param isKnown false for a moment after the node's start; both times are then its own clock's
+ */
+public record AgreedTime(long earliestMs, long latestMs, boolean isKnown) {
+  public static AgreedTime exactly(long ms) {
+    return new AgreedTime(ms, ms, true);
+  }
+
+  /** The time for expiry: it has surely come. 0 while the time is unknown. */
+  public long reachedMs() {
+    return isKnown ? earliestMs : 0;
+  }
+}

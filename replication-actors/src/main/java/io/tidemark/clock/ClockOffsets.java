@@ -1,0 +1,33 @@
+package io.tidemark.clock;
+
+/**
+ * The {@link AgreedTime} minus a node's monotonic clock, in ms. So the agreed time runs on while
+ * the wall clock jumps, or the controller is silent.
+ */
+public record ClockOffsets(long earliestMs, long latestMs, boolean isKnown) {
+  public static final ClockOffsets UNKNOWN = new ClockOffsets(0, 0, false);
+
+  static final long NANOS_PER_MS = 1_000_000;
+
+  /** Clocks agree if they differ by at most this time. It includes the delay of heartbeats. */
+  static final long TOLERANCE_MS = 1_000;
+
+  /** A wall clock that agrees is used itself, because it has no error from the network's delay. */
+  public AgreedTime at(long nowNanos, long wallClockMs) {
+    long nowMs = nowNanos / NANOS_PER_MS;
+    return isKnown
+        ? new AgreedTime(
+            nearest(nowMs + earliestMs, wallClockMs), nearest(nowMs + latestMs, wallClockMs), true)
+        : new AgreedTime(wallClockMs, wallClockMs, false);
+  }
+
+  private static long nearest(long agreedMs, long wallClockMs) {
+    return Math.abs(wallClockMs - agreedMs) <= TOLERANCE_MS ? wallClockMs : agreedMs;
+  }
+
+  boolean isNear(ClockOffsets other) {
+    return other.isKnown
+        && Math.abs(earliestMs - other.earliestMs) <= TOLERANCE_MS
+        && Math.abs(latestMs - other.latestMs) <= TOLERANCE_MS;
+  }
+}
