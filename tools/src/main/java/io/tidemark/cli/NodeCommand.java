@@ -19,6 +19,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,9 +119,13 @@ final class NodeCommand implements Callable<Integer> {
       DirectoryIdentity.read(dir.toAbsolutePath());
     }
     endWithParent();
+    String name = id == null ? "The node" : "Node " + id;
+    // On busy cores, the first line of the log can take a minute.
+    System.out.printf(
+        "%1$tT.%1$tL %2$s starts its actor system%n", LocalTime.now(ZoneId.systemDefault()), name);
     while (runOnce(settings)) {
       System.out.println(
-          (id == null ? "The node" : "Node " + id)
+          name
               + " starts again, because the other nodes gave it up, most of them are down, or its directory is outdated");
     }
     return 0;

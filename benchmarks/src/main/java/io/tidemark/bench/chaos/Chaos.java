@@ -8,6 +8,7 @@ import io.tidemark.cli.local.ProcessCluster;
 import io.tidemark.cli.local.Progress;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,6 +45,10 @@ public final class Chaos {
   private static final long CALM_NANOS = MILLISECONDS.toNanos(2_500);
 
   private static final long REPORT_NANOS = SECONDS.toNanos(10);
+
+  /** At the end of a long wait, its cause may be gone. */
+  private static final long DUMP_NANOS = SECONDS.toNanos(30);
+
   private static final long SAMPLE_NANOS = SECONDS.toNanos(120);
   private static final int INTERVALS = 1_000;
   private static final long MIN_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
@@ -197,14 +202,24 @@ public final class Chaos {
     health.reset();
     long calmSince = start;
     long reportedAt = start;
+    long dumpedAt = start;
     String problem = "";
-    while (calmSince - start < SECONDS.toNanos(plan.recoverySeconds())) {
+    StarvedStarts starts = new StarvedStarts(Path.of("/proc"));
+    long starved = 0;
+    while (calmSince - start - starved < SECONDS.toNanos(plan.recoverySeconds())) {
+      starved = starts.longestWait(nemesis.pids());
       long now = System.nanoTime();
-      String found = nemesis.supervise() ? health.problem(start) : "a node is down";
+      String found = nemesis.supervise() ? health.problem(start) : nemesis.missing();
       if (found != null) {
         if (now - reportedAt >= REPORT_NANOS) {
           reportedAt = now;
-          report("  waiting: " + found);
+          long seconds = NANOSECONDS.toSeconds(starved);
+          String note = "; a starting node has waited %d s for a processor".formatted(seconds);
+          report("  waiting: " + found + (seconds > 0 ? note : ""));
+        }
+        if (now - dumpedAt >= DUMP_NANOS) {
+          dumpThreads();
+          dumpedAt = System.nanoTime();
         }
         problem = found;
         calmSince = System.nanoTime();
@@ -219,7 +234,13 @@ public final class Chaos {
     String text = "%s, %d s after %s".formatted(problem, plan.recoverySeconds(), cause);
     report("  not recovered: " + text);
     log.findingsOf(CLUSTER).add(Check.STUCK, 1, text);
+    dumpThreads();
     return false;
+  }
+
+  private void dumpThreads() throws IOException, InterruptedException {
+    nemesis.dumpThreads();
+    report("  thread dumps are in the nodes' logs");
   }
 
   private void superviseUntil(long time) throws IOException, InterruptedException {
@@ -249,12 +270,13 @@ public final class Chaos {
     return recovered;
   }
 
-  private void checkLoads() {
+  private void checkLoads() throws IOException, InterruptedException {
     for (Load load : loads) {
       try {
         load.stopAndCheck(log.findingsOf(load.name()));
       } catch (Exception e) {
         log.findingsOf(load.name()).add(Check.STUCK, 1, "the check failed with " + e);
+        dumpThreads();
       }
     }
     Set<Integer> ended = nemesis.takeEnded();

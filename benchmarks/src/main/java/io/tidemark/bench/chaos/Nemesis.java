@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -101,6 +102,32 @@ final class Nemesis {
       }
     }
     return allRun;
+  }
+
+  /** Of the nodes that should run. */
+  List<Long> pids() {
+    return faults.keySet().stream()
+        .map(nodes::process)
+        .filter(Objects::nonNull)
+        .map(Process::pid)
+        .toList();
+  }
+
+  /** Names the nodes that {@link #supervise} has missed. */
+  String missing() {
+    return stopping.isEmpty()
+        ? "a node is down"
+        : "nodes %s are still stopping".formatted(stopping.keySet());
+  }
+
+  /** Appends the threads of each process to its log, also of one that is stopping. */
+  void dumpThreads() throws IOException, InterruptedException {
+    for (int id : faults.keySet()) {
+      Process process = stopping.getOrDefault(id, nodes.process(id));
+      if (process != null) {
+        ThreadDump.append(process, nodes.logOf(id));
+      }
+    }
   }
 
   /** The nodes whose process or actor system has ended by itself since the previous call. */
