@@ -34,7 +34,7 @@ public final class Effects<E, S> {
 
   /**
    * Only replies, for example with a rejection. This reply is committed too, so a replaced leader
-   * cannot give it (M6).
+   * cannot give it.
    *
    * @param <R> type of the reply
    */
@@ -64,9 +64,9 @@ public final class Effects<E, S> {
   }
 
   /**
-   * The highest version that all replicas have had; it never falls (M17). Persist a new type of
-   * event only when this is at least the version that added its handler. It is 1 until each replica
-   * has reported a higher one.
+   * The highest version that all replicas have had; it never falls. Persist a new type of event
+   * only when this is at least the version that added its handler. It is 1 until each replica has
+   * reported a higher one.
    */
   public int version() {
     return context.version();

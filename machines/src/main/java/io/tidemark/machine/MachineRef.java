@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * One machine, wherever it runs. A ref is cheap, immutable and thread-safe.
  *
  * <p>Each command runs once, through retries and fail-overs. The commands of one {@code MachineSet}
- * to one machine run in the order of the calls (M5). Calls fail with {@link MachineException}.
- * Their stages complete on an actor's thread: do not block in a callback.
+ * to one machine run in the order of the calls. Calls fail with {@link MachineException}. Their
+ * stages complete on an actor's thread: do not block in a callback.
  *
  * @param <S> type of the state
  */
@@ -75,8 +75,8 @@ public final class MachineRef<S> {
   }
 
   /**
-   * Reads linearizably (M8): the answer includes each command that any caller has completed, and
-   * this caller's earlier commands. It writes nothing, and needs no clock.
+   * Reads linearizably: the answer includes each command that any caller has completed, and this
+   * caller's earlier commands. It writes nothing, and needs no clock.
    *
    * @param <R> type of the answer
    */
@@ -114,8 +114,8 @@ public final class MachineRef<S> {
   }
 
   /**
-   * Reads this node's copy, or the leader's if it has none (M9). The answer may be old. But it
-   * includes this caller's completed commands, and is never older than its earlier answers.
+   * Reads this node's copy, or the leader's if it has none. The answer may be old. But it includes
+   * this caller's completed commands, and is never older than its earlier answers.
    *
    * @param <R> type of the answer
    */
@@ -140,7 +140,7 @@ public final class MachineRef<S> {
 
   /**
    * Emits the current answer to a query, and then each different one. It may skip states, never
-   * goes back, and reaches the newest one (M9). It outlasts outages, and fails if the query does.
+   * goes back, and reaches the newest one. It outlasts outages, and fails if the query does.
    *
    * @param <R> type of the answer, which must not be null
    */

@@ -131,7 +131,7 @@ public final class MachineType<E, S> {
 
   /**
    * Keeps at most this many machines of each partition in the heap; 100,000 by default. Idle ones
-   * leave it, and are read from the log at their next call (M12).
+   * leave it, and are read from the log at their next call.
    */
   public MachineType<E, S> withMaxInMemory(int machines) {
     requireAtLeast(1, machines, "machines in memory");
