@@ -41,7 +41,7 @@ class SourcesTest {
               + "|\\bpermits [^{]*");
 
   /** A source file; {@code code} is its text without comments and literals. */
-  private record Source(String module, String pkg, String name, String code) {
+  private record Source(String module, String pkg, String name, String text, String code) {
     static Source read(Path module, Path file) throws IOException {
       String text = Files.readString(file);
       String pkg = PACKAGE.matcher(text).results().findFirst().orElseThrow().group(1);
@@ -49,6 +49,7 @@ class SourcesTest {
           module.getFileName().toString(),
           pkg,
           pkg + "." + file.getFileName().toString().replace(".java", ""),
+          text,
           NOT_CODE.matcher(text).replaceAll(" "));
     }
 
@@ -128,6 +129,76 @@ class SourcesTest {
         .removeIf(it -> it.getValue().size() == 1 && names.contains(it.getKey() + ".package-info"));
 
     assertEquals(Map.of(), modules);
+  }
+
+  @Test
+  void each_actor_starts_with_a_choice_for_its_failure() {
+    String spawns =
+        "(\\.(spawn|spawnAnonymous|systemActorOf|actorOf)|\\b(Entity|SingletonActor)\\.of)\\(";
+    assertEquals(
+        Set.of(
+            // They pass on their callers' choice.
+            "client.TidemarkClient",
+            "client.internal.Spawner",
+            // Classic actors, which Supervisor watches.
+            "supervision.Supervisor",
+            "log.RecoveryPermits",
+            "management.watch.ReportServer",
+            // It lives for one call.
+            "entities.PluginCalls"),
+        namesOf(inNodes(spawns + "(?![^;(]*OnFailure\\.\\w+\\s*\\.supervise)")));
+    assertEquals(
+        Set.of("supervision.Supervisor", "entities.PluginCalls"),
+        namesOf(
+            inNodes("extends (AbstractActor|AsyncWriteJournal|SnapshotStore)")
+                .filter(it -> !it.code().contains(").watch("))));
+  }
+
+  @Test
+  void no_thread_and_no_schedule_ends_unnoticed() {
+    assertEquals(
+        Set.of(
+            "supervision.Supervisor",
+            // Their pools replace a thread that has failed.
+            "journal.SegmentSnapshotStore",
+            "journal.StorageThreads",
+            "kafka.admin.LogDirRequests",
+            "replica.actor.BackgroundLog",
+            "replica.actor.NodeArchive",
+            // It has a time limit.
+            "cluster.internal.ControlledShutdown"),
+        namesOf(
+            inNodes(
+                "new Thread\\(|Thread::new|\\.schedule(WithFixedDelay|AtFixedRate)\\((?![^;]*vital\\()")));
+  }
+
+  @Test
+  void the_apis_javadoc_cites_no_rule_without_a_link() throws IOException {
+    String pom = Files.readString(Path.of("../pom.xml"));
+    Set<String> api = Set.of(pom.split("</?api.packages>")[1].split(":"));
+    Pattern rule =
+        Pattern.compile(
+            "(?m)^ */?\\*.*\\b((?!S3)[A-Z]|ADR |(?i:rule|invariant|scenario)s? )\\d{1,2}[a-z]?\\b");
+    assertEquals(
+        Set.of(),
+        namesOf(
+            SOURCES.stream()
+                .filter(it -> api.contains(it.pkg()))
+                .filter(it -> rule.matcher(it.text().replaceAll("(?s)<a\\s.*?</a>", "")).find())));
+  }
+
+  /** The sources with such code, except those of programs that start nodes. */
+  private static Stream<Source> inNodes(String code) {
+    Pattern pattern = Pattern.compile(code);
+    return SOURCES.stream()
+        .filter(it -> !Set.of("tools", "testkit").contains(it.module()))
+        .filter(it -> pattern.matcher(it.code()).find());
+  }
+
+  private static Set<String> namesOf(Stream<Source> sources) {
+    return sources
+        .map(it -> it.name().replace("io.tidemark.", ""))
+        .collect(toCollection(TreeSet::new));
   }
 
   private static Set<String> onCycles(Map<String, Set<String>> uses) {

@@ -7,6 +7,7 @@ import io.tidemark.client.CompactionCall.Target;
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +62,9 @@ final class CompactionAdmin {
   private CompletionStage<CompactionResult.Replica> compact(Target target) {
     CompletableFuture<CompactionResult.Replica> result = new CompletableFuture<>();
     return spawner
-        .spawn(CompactionCall.create(target, nodes, apiTimeout, result))
+        .spawn(
+            OnFailure.OWNER_DECIDES.supervise(
+                CompactionCall.create(target, nodes, apiTimeout, result)))
         .thenCompose(started -> result);
   }
 }

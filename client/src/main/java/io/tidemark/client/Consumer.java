@@ -9,6 +9,7 @@ import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.Commits;
 import io.tidemark.client.internal.FetchMemory;
+import io.tidemark.supervision.OnFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -154,14 +155,15 @@ public final class Consumer {
         settings
             .client()
             .spawn(
-                ConsumerActor.create(
-                    new ConsumerActor.Setup(
-                        settings,
-                        subscription,
-                        commits,
-                        queue,
-                        new FetchMemory(settings.bufferMemory()),
-                        ended)));
+                OnFailure.OWNER_DECIDES.supervise(
+                    ConsumerActor.create(
+                        new ConsumerActor.Setup(
+                            settings,
+                            subscription,
+                            commits,
+                            queue,
+                            new FetchMemory(settings.bufferMemory()),
+                            ended))));
     actor.whenComplete(
         (ref, failure) -> {
           if (failure != null) {

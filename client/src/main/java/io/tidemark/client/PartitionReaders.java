@@ -3,6 +3,7 @@ package io.tidemark.client;
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.Spawner;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,7 +41,7 @@ final class PartitionReaders {
     ReaderActor.Setup setup =
         new ReaderActor.Setup(topic, partition, source, nodes, new CompletableFuture<>());
     return spawner
-        .spawn(ReaderActor.create(setup))
+        .spawn(OnFailure.OWNER_DECIDES.supervise(ReaderActor.create(setup)))
         .thenApply(actor -> new PartitionReader(setup, timeout, actor));
   }
 }

@@ -6,6 +6,7 @@ import akka.actor.typed.ActorRef;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
+import io.tidemark.supervision.OnFailure;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,7 +38,10 @@ public final class Table<K, V> implements AutoCloseable {
 
   private Table(ConsumerSettings<K, V> settings, String topic) {
     this.view = new TableView<>(topic);
-    this.actor = settings.client().spawn(TableActor.create(settings, topic, view));
+    this.actor =
+        settings
+            .client()
+            .spawn(OnFailure.OWNER_DECIDES.supervise(TableActor.create(settings, topic, view)));
     actor.whenComplete(
         (started, failure) -> {
           if (failure != null) {

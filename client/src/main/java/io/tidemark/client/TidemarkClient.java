@@ -23,6 +23,7 @@ import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.security.SecuritySettings;
 import io.tidemark.settings.SettingNames;
 import io.tidemark.settings.SettingsReader;
+import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -141,7 +142,8 @@ public final class TidemarkClient {
   ActorRef<ProducerActor.Command> startProducer(
       String topic, SendQueue sends, ProducerCoreSettings settings, BufferMemory memory) {
     return system.systemActorOf(
-        ProducerActor.create(topic, sends, new ProducerActor.Setup(settings, nodes, memory)),
+        OnFailure.OWNER_DECIDES.supervise(
+            ProducerActor.create(topic, sends, new ProducerActor.Setup(settings, nodes, memory))),
         "tidemark-producer-" + UUID.randomUUID(),
         Props.empty());
   }

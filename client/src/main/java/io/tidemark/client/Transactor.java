@@ -7,6 +7,7 @@ import io.tidemark.client.core.TransactionEffect;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.TransactionalProducer;
+import io.tidemark.supervision.OnFailure;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ final class Transactor {
             .client()
             .system()
             .systemActorOf(
-                TransactionActor.create(settings, stopped),
+                OnFailure.OWNER_DECIDES.supervise(TransactionActor.create(settings, stopped)),
                 "tidemark-transactions-" + UUID.randomUUID(),
                 Props.empty());
     stopped.thenRun(() -> call.complete(STOPPED));

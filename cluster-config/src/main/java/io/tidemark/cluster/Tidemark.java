@@ -9,7 +9,11 @@ import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.supervision.Supervisor;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tidemark in an actor system. The first {@link #get} starts a node: a broker, and a member of the
@@ -18,6 +22,8 @@ import java.util.concurrent.CompletionStage;
  * <p>During an orderly shutdown, other nodes take over this node's leaderships first.
  */
 public final class Tidemark implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(Tidemark.class);
+
   private static final class Id extends ExtensionId<Tidemark> {
     private static final Id INSTANCE = new Id();
 
@@ -26,7 +32,9 @@ public final class Tidemark implements Extension {
       try {
         return new Tidemark(Node.start(system));
       } catch (RuntimeException | Error e) {
-        endAfterFailedStart(system);
+        // Otherwise it could join the Akka cluster, and the other nodes would rely on it.
+        CoordinatedShutdown.get(system).runAll(new NodeFailed());
+        system.terminate();
         throw e;
       }
     }
@@ -38,13 +46,25 @@ public final class Tidemark implements Extension {
   private Tidemark(Node node) {
     this.node = node;
     this.failovers = new Failovers(node.failovers());
-    node.misfit().thenRun(() -> endAfterFailedStart(node.system()));
+    Supervisor supervisor = Supervisor.get(node.system());
+    // On a new thread, because the failure may have blocked any dispatcher.
+    supervisor.failure().thenAcceptAsync(this::end, task -> supervisor.start("tidemark-end", task));
   }
 
-  /** Otherwise it could join the Akka cluster, and the other nodes would rely on it. */
-  private static void endAfterFailedStart(ActorSystem<?> system) {
-    CoordinatedShutdown.get(system).runAll(new StartFailed());
-    system.terminate();
+  /**
+   * The shutdown begins first, so that a callback cannot replace its exit code. It then waits for
+   * the callbacks, so that the application learns the reason.
+   */
+  private void end(String reason) {
+    LOG.error("Node {} has failed, and terminates its actor system. {}", brokerId(), reason);
+    CompletableFuture<Done> reported = new CompletableFuture<>();
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system());
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseBeforeServiceUnbind(), "tidemark-report", () -> reported);
+    shutdown.runAll(new NodeFailed());
+    node.reportFailure(reason);
+    reported.complete(Done.getInstance());
+    system().terminate();
   }
 
   /**
@@ -91,7 +111,7 @@ public final class Tidemark implements Extension {
 
   /**
    * Whether the controller has accepted this node, and the node has heard from it in the last six
-   * seconds. For readiness checks: it never waits.
+   * seconds. False after the node has failed. For readiness checks: it never waits.
    */
   public boolean isReady() {
     return node.isReady();
@@ -138,8 +158,9 @@ public final class Tidemark implements Extension {
    * Completes with the reason when this node's directory has the data of another cluster. Such a
    * node can never join this cluster: end it.
    *
-   * <p>It also completes when this version does not support the cluster's feature level. The node
-   * then terminates its actor system.
+   * <p>It also completes when the node has failed: one of its vital actors or threads has failed,
+   * or this version does not support the cluster's feature level. The node then terminates its
+   * actor system by itself.
    */
   public CompletionStage<String> refused() {
     return node.refused();

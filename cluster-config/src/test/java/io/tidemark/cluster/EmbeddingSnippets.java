@@ -23,7 +23,7 @@ final class EmbeddingSnippets {
     node.refused()
         .thenAccept(
             reason -> {
-              log.error("not a node of this cluster: {}", reason);
+              log.error("this node cannot go on: {}", reason);
               system.terminate();
             });
     TidemarkClient tidemark = node.client();

@@ -39,6 +39,7 @@ import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.security.Caller;
+import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -98,6 +99,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   /** Not on this thread: Tidemark waits for Akka Cluster, which waits for this actor. */
   @Override
   public void preStart() {
+    Supervisor.get(getContext().getSystem()).watch(getSelf());
     getContext()
         .getSystem()
         .eventStream()
@@ -111,6 +113,13 @@ final class FailoverActor extends AbstractActorWithTimers {
                 blocking),
             getContext().getDispatcher())
         .to(getSelf());
+  }
+
+  /** A new core would not know which sessions have ended, or that this node must end. */
+  @Override
+  public void postRestart(Throwable cause) {
+    Supervisor.get(getContext().getSystem()).failed("fail-over of entities", cause);
+    getContext().stop(getSelf());
   }
 
   @Override

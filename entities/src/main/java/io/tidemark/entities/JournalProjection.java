@@ -16,6 +16,7 @@ import io.tidemark.cluster.journal.Payload;
 import io.tidemark.cluster.journal.StreamId;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.journal.Stores;
+import io.tidemark.supervision.OnFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -64,7 +65,9 @@ public final class JournalProjection {
               return Behaviors.receiveMessage(stop -> Behaviors.stopped());
             });
     ClusterSingleton.get(system)
-        .init(SingletonActor.of(running, ENTITY_TYPE + "-" + name).withStopMessage("stop"));
+        .init(
+            SingletonActor.of(OnFailure.RESTART.supervise(running), ENTITY_TYPE + "-" + name)
+                .withStopMessage("stop"));
     return projection;
   }
 

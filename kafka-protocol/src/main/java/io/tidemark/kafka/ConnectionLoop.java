@@ -167,7 +167,7 @@ public final class ConnectionLoop implements Runnable, AutoCloseable {
         selector.disconnected().forEach(this::disconnected);
         selector.completedSends().forEach(sent -> written(sent.destinationId()));
         selector.completedReceives().forEach(this::received);
-      } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      } catch (IOException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
         faults.warn(() -> "The port for Kafka's clients has a fault; it goes on: " + e);
       }
     }

@@ -12,6 +12,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +61,8 @@ final class KafkaPort implements ClientPort {
   }
 
   @Override
-  public Runnable prepare(int brokerId, BrokerApi broker, Quotas quotas) {
+  public Runnable prepare(
+      int brokerId, BrokerApi broker, Quotas quotas, BiConsumer<String, Runnable> threads) {
     RequestRouter router =
         new RequestRouter(brokerId, broker, settings, task -> connections.execute(task));
     connections =
@@ -69,17 +71,11 @@ final class KafkaPort implements ClientPort {
             settings.security().channels(router::versions, broker::image),
             settings.maxConnections(),
             quotas);
-    start("tidemark-kafka-network", connections);
+    threads.accept("tidemark-kafka-network", connections);
     return () -> {
-      start("tidemark-kafka-accept", this::accept);
+      threads.accept("tidemark-kafka-accept", this::accept);
       LOG.info("Kafka's clients can connect to {}", settings.advertisedAddress());
     };
-  }
-
-  private static void start(String name, Runnable task) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
-    thread.start();
   }
 
   private void accept() {

@@ -8,6 +8,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -71,7 +72,7 @@ public final class LeaderElection {
     election.resigned.thenRun(atShutdown::cancel);
     locks
         .spawner
-        .spawn(Behaviors.setup(election::candidate))
+        .spawn(OnFailure.FAIL_NODE.supervise(Behaviors.setup(election::candidate)))
         .exceptionally(
             failure -> {
               election.resigned.complete(Done.done());
@@ -120,7 +121,9 @@ public final class LeaderElection {
   private Behavior<Message> leading(ActorContext<Message> context, FencedLock lock) {
     LOG.info("This node leads election '{}' with token {}", name, lock.token());
     ActorRef<Object> child =
-        context.spawnAnonymous(Behaviors.setup(own -> leader.apply(lock).unsafeCast()));
+        context.spawnAnonymous(
+            OnFailure.OWNER_DECIDES.supervise(
+                Behaviors.setup(own -> leader.apply(lock).unsafeCast())));
     context.watchWith(child, Message.LEADER_STOPPED);
     return running(context, lock, child, false);
   }

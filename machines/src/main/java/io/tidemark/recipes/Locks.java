@@ -12,6 +12,7 @@ import io.tidemark.client.internal.Spawner;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.machine.MachineSet;
 import io.tidemark.machine.Machines;
+import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -156,7 +157,9 @@ public final class Locks implements Extension {
     var acquire = new LockMachine.Acquire(id, timeToLive.toMillis(), waits);
     open.add(lock);
     spawner
-        .spawn(ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock)))
+        .spawn(
+            OnFailure.OWNER_DECIDES.supervise(
+                ClaimActor.create(new ClaimActor.Setup(machine, acquire, renewal, lock))))
         .whenComplete(
             (actor, failure) -> {
               if (failure != null) {

@@ -17,6 +17,7 @@ import io.tidemark.journal.commit.JournalWriters;
 import io.tidemark.journal.log.SegmentLog;
 import io.tidemark.journal.log.WriteRefusedException;
 import io.tidemark.journal.segment.AtomicEntries;
+import io.tidemark.supervision.Supervisor;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +65,11 @@ public final class SegmentJournal extends AsyncWriteJournal {
   public SegmentJournal(Config config, String path) {
     ExtendedActorSystem system = (ExtendedActorSystem) context().system();
     this.path = path;
+    ownLogs = path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
+    if (ownLogs) {
+      // Already now, because Akka never repeats a constructor that has failed.
+      Supervisor.get(system).watch(self());
+    }
     movable = new MovableActors(system);
     storage = Storage.get(context().system());
     codec = new EventCodec(system, storage.buffers());
@@ -79,8 +85,12 @@ public final class SegmentJournal extends AsyncWriteJournal {
       }
     }
     writers = storage.writers(sharing, PluginSettings.writerCount(settings, sharing), policy);
-    ownLogs = path.startsWith(PluginSettings.LOG_JOURNALS) || path.equals(PluginSettings.QUORUM);
     blocking = system.dispatchers().lookup(BLOCKING);
+  }
+
+  @Override
+  public void preStart() {
+    Supervisor.get(context().system()).watch(self());
   }
 
   /**

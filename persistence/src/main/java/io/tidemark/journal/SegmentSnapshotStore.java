@@ -14,6 +14,7 @@ import com.typesafe.config.Config;
 import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.journal.snapshot.SnapshotFiles.Content;
 import io.tidemark.log.LogState;
+import io.tidemark.supervision.Supervisor;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +74,11 @@ public final class SegmentSnapshotStore extends SnapshotStore {
             });
     executor.allowCoreThreadTimeOut(true);
     return executor;
+  }
+
+  @Override
+  public void preStart() {
+    Supervisor.get(context().system()).watch(self());
   }
 
   @Override

@@ -27,6 +27,7 @@ import io.tidemark.journal.snapshot.SnapshotFiles;
 import io.tidemark.log.EntrySource;
 import io.tidemark.log.LatestLogStates;
 import io.tidemark.settings.SettingNames;
+import io.tidemark.supervision.Supervisor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +61,9 @@ public final class Storage implements Extension {
     public Storage createExtension(ExtendedActorSystem system) {
       Config config = system.settings().config();
       StorageCounters counters = new StorageCounters(StorageSettings.metrics(system, config));
-      Storage storage = new Storage(settings(config), counters, LatestLogStates.get(system));
+      Storage storage =
+          new Storage(
+              settings(config), counters, LatestLogStates.get(system), Supervisor.get(system));
       system.registerOnTermination(storage::close);
       return storage;
     }
@@ -72,6 +76,7 @@ public final class Storage implements Extension {
   private final SnapshotFiles snapshots;
   private final QuarantineDirectory quarantine;
   private final LatestLogStates states;
+  private final Supervisor supervisor;
   private final Trash trash;
   private final LogMender mender;
   private final WriteBuffers buffers;
@@ -83,7 +88,12 @@ public final class Storage implements Extension {
   private final Scrub scrub;
   private volatile DamageListener damages = (id, damage) -> {};
 
-  private Storage(StorageSettings settings, StorageCounters counters, LatestLogStates states) {
+  private Storage(
+      StorageSettings settings,
+      StorageCounters counters,
+      LatestLogStates states,
+      Supervisor supervisor) {
+    this.supervisor = supervisor;
     this.states = states;
     this.settings = settings;
     this.counters = counters;
@@ -112,13 +122,17 @@ public final class Storage implements Extension {
     this.mender = new LogMender(logs, snapshots, quarantine, states::of, states::reached);
     this.scrub = new Scrub(logs, snapshots, (id, it) -> damages.damaged(id, it));
     this.buffers = new WriteBuffers(settings.writeBufferBytes());
-    StorageThreads.repeat(background, settings.flushInterval(), unforced::forceAll);
-    StorageThreads.daemon("tidemark-scrub", () -> scrub.run(settings.scrubInterval())).start();
+    repeat(background, settings.flushInterval(), unforced::forceAll);
+    supervisor.start("tidemark-scrub", () -> scrub.run(settings.scrubInterval()));
     DirectoryWatch watch = new DirectoryWatch(directory, logs, space);
-    StorageThreads.repeat(background, Duration.ofSeconds(1), watch::checkDirectory);
-    StorageThreads.repeat(threads.watching(), LOOK_AT_SPACE, watch::checkDiskSpace);
-    StorageThreads.repeat(
-        threads.watching(), settings.queue().maxWait().dividedBy(10), this::expire);
+    repeat(background, Duration.ofSeconds(1), watch::checkDirectory);
+    repeat(threads.watching(), LOOK_AT_SPACE, watch::checkDiskSpace);
+    repeat(threads.watching(), settings.queue().maxWait().dividedBy(10), this::expire);
+  }
+
+  private void repeat(ScheduledExecutorService on, Duration interval, Runnable action) {
+    long millis = Math.max(1, interval.toMillis());
+    on.scheduleWithFixedDelay(supervisor.vital(action), millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -310,7 +324,7 @@ public final class Storage implements Extension {
       ahead = new WriteAhead(files, settings.writeAheadBytes(), threads.settling());
     }
     GroupCommit commit = new GroupCommit(logs, buffers, policy, ahead, unforced::add, counters);
-    return new JournalWriter(name, commit, settings.queue());
+    return new JournalWriter(supervisor, name, commit, settings.queue());
   }
 
   /** Sets the listener for damage that the scrub finds. Replaces the previous listener. */

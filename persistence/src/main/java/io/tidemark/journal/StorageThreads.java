@@ -1,6 +1,5 @@
 package io.tidemark.journal;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -28,15 +27,10 @@ record StorageThreads(
     return Executors.newSingleThreadScheduledExecutor(work -> daemon(name, work));
   }
 
-  static Thread daemon(String name, Runnable work) {
+  private static Thread daemon(String name, Runnable work) {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     return thread;
-  }
-
-  static void repeat(ScheduledExecutorService on, Duration interval, Runnable action) {
-    long millis = Math.max(1, interval.toMillis());
-    on.scheduleWithFixedDelay(action, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /**

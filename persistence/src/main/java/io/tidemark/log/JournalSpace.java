@@ -8,6 +8,7 @@ import akka.persistence.DeleteMessagesFailure;
 import akka.persistence.JournalProtocol.DeleteMessagesTo;
 import akka.persistence.Persistence;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.supervision.OnFailure;
 
 /**
  * Frees disk space of a log's journal. Akka's typed API deletes only events that a snapshot
@@ -81,20 +82,21 @@ final class JournalSpace {
   private akka.actor.ActorRef answers() {
     return Adapter.toClassic(
         context.spawnAnonymous(
-            Behaviors.receive(
-                (answering, answer) -> {
-                  if (answer instanceof DeleteMessagesFailure failure) {
-                    answering.setLoggerName(JournalSpace.class);
-                    answering
-                        .getLog()
-                        .warn(
-                            "Cannot delete events of [{}] up to {}, so their disk space stays in use; the next deletion tries again",
-                            persistenceId,
-                            failure.toSequenceNr(),
-                            failure.cause());
-                  }
-                  return Behaviors.stopped();
-                }),
+            OnFailure.OWNER_DECIDES.supervise(
+                Behaviors.receive(
+                    (answering, answer) -> {
+                      if (answer instanceof DeleteMessagesFailure failure) {
+                        answering.setLoggerName(JournalSpace.class);
+                        answering
+                            .getLog()
+                            .warn(
+                                "Cannot delete events of [{}] up to {}, so their disk space stays in use; the next deletion tries again",
+                                persistenceId,
+                                failure.toSequenceNr(),
+                                failure.cause());
+                      }
+                      return Behaviors.stopped();
+                    })),
             DispatcherSelector.sameAsParent()));
   }
 }

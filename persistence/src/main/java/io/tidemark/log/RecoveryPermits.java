@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.persistence.RecoveryPermitter;
 import akka.persistence.RecoveryPermitter$;
+import io.tidemark.supervision.Supervisor;
 
 /**
  * A second queue for permits to recover, which only logs use. Akka has one queue for all persistent
@@ -29,10 +30,12 @@ final class RecoveryPermits implements Extension {
 
     @Override
     public RecoveryPermits createExtension(ExtendedActorSystem system) {
-      return new RecoveryPermits(
+      ActorRef permitter =
           system.systemActorOf(
               RecoveryPermitter$.MODULE$.props(PERMITS).withDispatcher("tidemark.dispatcher"),
-              "tidemark-recovery-permitter"));
+              "tidemark-recovery-permitter");
+      Supervisor.get(system).watch(permitter);
+      return new RecoveryPermits(permitter);
     }
   }
 

@@ -11,11 +11,13 @@ import io.tidemark.security.ClientMemory;
 import io.tidemark.security.ConnectionLimits;
 import io.tidemark.security.RateLimitedLogger;
 import io.tidemark.security.SecuritySettings;
+import io.tidemark.supervision.Supervisor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.LoggerFactory;
@@ -66,7 +68,9 @@ public final class Connections implements Extension {
 
   private ChannelLoop newLoop(String name, boolean runsActors) {
     try {
-      ChannelLoop loop = new ChannelLoop(classic.threadFactory(), name, runsActors);
+      ThreadFactory threads =
+          task -> classic.threadFactory().newThread(Supervisor.get(classic).vital(task));
+      ChannelLoop loop = new ChannelLoop(threads, name, runsActors);
       classic.registerOnTermination(loop::close);
       return loop;
     } catch (IOException e) {

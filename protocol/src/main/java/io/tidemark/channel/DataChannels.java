@@ -13,6 +13,7 @@ import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.settings.SettingsReader;
+import io.tidemark.supervision.OnFailure;
 import io.tidemark.wire.MessageSender;
 import io.tidemark.wire.ReplicaMessage;
 import io.tidemark.wire.ReplicaMessage.Ask;
@@ -147,7 +148,10 @@ public final class DataChannels implements Extension, MessageSender {
       listener.accept((connection, caller) -> opened(connection, RefNumbers.addressOf(caller)));
       port = listener.number();
     }
-    system.systemActorOf(RequestReceiver.create(requests, port), RequestReceiver.NAME, DISPATCHER);
+    system.systemActorOf(
+        OnFailure.RESTART.supervise(RequestReceiver.create(requests, port)),
+        RequestReceiver.NAME,
+        DISPATCHER);
   }
 
   /** The port on which this node listens, for other nodes; 0 when it does not listen. */

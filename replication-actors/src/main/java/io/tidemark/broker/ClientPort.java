@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import com.typesafe.config.Config;
 import io.tidemark.security.Quotas;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /** A node's port for clients that speak another protocol than Tidemark's. */
 public interface ClientPort extends AutoCloseable {
@@ -25,8 +26,10 @@ public interface ClientPort extends AutoCloseable {
    *
    * @param brokerId this node's
    * @param quotas shared with the other ports for clients
+   * @param threads starts a named thread, whose failure fails the node
    */
-  Runnable prepare(int brokerId, BrokerApi broker, Quotas quotas);
+  Runnable prepare(
+      int brokerId, BrokerApi broker, Quotas quotas, BiConsumer<String, Runnable> threads);
 
   /** Ends all connections. */
   @Override

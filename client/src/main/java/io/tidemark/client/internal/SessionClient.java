@@ -16,6 +16,7 @@ import io.tidemark.client.core.SessionCore;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.SessionResponse;
+import io.tidemark.supervision.OnFailure;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.wire.ReplicaMessage;
 import java.nio.ByteBuffer;
@@ -39,7 +40,8 @@ public final class SessionClient {
 
   private static final Duration TICK = Duration.ofMillis(20);
   private static final Duration IDLE_TICK = Duration.ofSeconds(1);
-  private static final String ENDED = "the client's actor system is terminated or shutting down";
+  private static final String ENDED =
+      "the client has failed, or its actor system is terminated or shutting down";
 
   private record Wake() implements DeadLetterSuppression {}
 
@@ -64,9 +66,10 @@ public final class SessionClient {
             SessionRequest.SESSION_TIMEOUT_NANOS);
     this.actor =
         system.systemActorOf(
-            Behaviors.setup(
-                context ->
-                    Behaviors.withTimers(timers -> new Shell(context, timers, nodes, setup))),
+            OnFailure.FAIL_NODE.supervise(
+                Behaviors.setup(
+                    context ->
+                        Behaviors.withTimers(timers -> new Shell(context, timers, nodes, setup)))),
             "tidemark-session-" + UUID.randomUUID(),
             Props.empty());
   }

@@ -7,6 +7,7 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
+import io.tidemark.supervision.OnFailure;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -53,7 +54,8 @@ public final class Spawner {
               }
               return Behaviors.same();
             });
-    this.parent = system.systemActorOf(behavior, name, Props.empty());
+    this.parent =
+        system.systemActorOf(OnFailure.FAIL_NODE.supervise(behavior), name, Props.empty());
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.

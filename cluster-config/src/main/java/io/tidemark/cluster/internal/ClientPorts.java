@@ -13,6 +13,7 @@ import io.tidemark.channel.Port;
 import io.tidemark.metadata.RuntimeSettings;
 import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Quotas;
+import io.tidemark.supervision.Supervisor;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +23,7 @@ import java.util.function.Function;
 /** A node's ports for clients: Tidemark's own, and that for Kafka's clients if it is on. */
 final class ClientPorts {
   private final Config config;
+  private final Supervisor supervisor;
   private final Quotas quotas;
   private final Connections connections;
   private final Listener own;
@@ -30,6 +32,7 @@ final class ClientPorts {
   /** Listens, but answers nothing yet. */
   ClientPorts(ActorSystem<?> system) {
     this.config = system.settings().config();
+    this.supervisor = Supervisor.get(system);
     this.quotas = new Quotas(config);
     this.connections = Connections.get(system);
     this.own = connections.listen(Port.CLIENT);
@@ -63,6 +66,6 @@ final class ClientPorts {
             new ClientRequests(
                 brokerId, new AnswersOn(thread::execute, broker), quotas, maxFetchBytes);
     ready.thenRun(() -> connections.serveClients(own, requests));
-    kafka.ifPresent(it -> ready.thenRun(it.prepare(brokerId, broker, quotas)));
+    kafka.ifPresent(it -> ready.thenRun(it.prepare(brokerId, broker, quotas, supervisor::start)));
   }
 }

@@ -7,6 +7,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.broker.actor.BrokerNode;
+import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -35,7 +36,7 @@ final class ControlledShutdown {
 
   /**
    * A second less than Akka gives the whole phase of the shutdown. Only a second for a node that
-   * was downed: the others have usually quarantined it, and it should restart soon.
+   * was downed or has failed: it usually gets no answer, and it should restart soon.
    */
   private final Duration timeout;
 
@@ -51,7 +52,9 @@ final class ControlledShutdown {
             .isPresent();
     long phaseMillis =
         shutdown.timeout(CoordinatedShutdown.PhaseBeforeClusterShutdown()).toMillis();
-    this.timeout = Duration.ofMillis(downed ? 1_000 : phaseMillis - 1_000);
+    this.timeout =
+        Duration.ofMillis(
+            downed || Supervisor.get(system).hasFailed() ? 1_000 : phaseMillis - 1_000);
   }
 
   /**

@@ -31,9 +31,12 @@ import io.tidemark.quorum.QuorumMember;
 import io.tidemark.security.RequestCount;
 import io.tidemark.security.RequestGate;
 import io.tidemark.security.SecuritySettings;
+import io.tidemark.supervision.OnFailure;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.version.Build;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +67,7 @@ public final class Node implements Extension {
 
   private final ActorSystem<?> system;
   private final TidemarkSettings settings;
+  private final Supervisor supervisor;
   private final Storage storage;
   private final DiskReports disk;
   private final NodeDirectory directory;
@@ -81,7 +85,6 @@ public final class Node implements Extension {
   private final NodeJournal journal;
   private final FailoverLog failovers = new FailoverLog();
   private final CompletableFuture<String> refusal = new CompletableFuture<>();
-  private final CompletableFuture<Void> misfit = new CompletableFuture<>();
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
   private final CompletableFuture<Void> registered = new CompletableFuture<>();
   private final AtomicBoolean startAccepted = new AtomicBoolean();
@@ -116,6 +119,9 @@ public final class Node implements Extension {
     settings.warnings().forEach(LOG::warn);
     SecuritySettings security = SecuritySettings.from(system.settings().config());
     security.checkExposure(system.settings().config()).forEach(LOG::warn);
+    this.supervisor = Supervisor.get(system);
+    supervisor.endsWhen(this::isLeaving);
+    WaitLog waits = new WaitLog(system, settings.brokerId(), Duration.ofSeconds(10));
     this.storage = Storage.get(system);
     this.disk = new DiskReports(settings, storage);
     this.directory = new NodeDirectory(system, storage.directory());
@@ -138,10 +144,10 @@ public final class Node implements Extension {
 
     this.actor =
         system.systemActorOf(
-            NodeActor.create(
-                BrokerNode.create(brokerSetup(lost)),
-                it -> replicas.start(address, directory, it),
-                this::doesNotFit),
+            OnFailure.FAIL_NODE.supervise(
+                NodeActor.create(
+                    BrokerNode.create(brokerSetup(lost)),
+                    it -> replicas.start(address, directory, it))),
             "tidemark",
             OWN_THREADS);
     this.client = TidemarkClient.connectByRemoting(system, List.of(address));
@@ -187,6 +193,7 @@ public final class Node implements Extension {
                 new ControlledShutdown(system, actor, settings.brokerId())
                     .run(this::isLastOfVoters)
                     .whenComplete((done, failure) -> replicas.stopStarting()));
+    waits.startWaitsFor(this::awaitedForStart);
   }
 
   /** Producers, readers and topics. */
@@ -231,7 +238,7 @@ public final class Node implements Extension {
 
   /** Whether the controller has accepted this node, and the node knows a controller. */
   public boolean isReady() {
-    return view.isReady();
+    return view.isReady() && !supervisor.hasFailed();
   }
 
   /** Whether this node is meant to vote, but cannot yet, because its directory is new. */
@@ -246,9 +253,33 @@ public final class Node implements Extension {
 
   /** Whether this node is in the Akka cluster, and each of its replicas has recovered its log. */
   public boolean runsAllReplicas() {
+    return isMember() && replicas.haveStarted(view.image());
+  }
+
+  private boolean isMember() {
     MemberStatus status = Cluster.get(system).selfMember().status();
-    return (status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp()))
-        && replicas.haveStarted(view.image());
+    return status.equals(MemberStatus.up()) || status.equals(MemberStatus.weaklyUp());
+  }
+
+  private boolean isLeaving() {
+    Cluster cluster = Cluster.get(system);
+    return cluster.isTerminated()
+        || List.of(MemberStatus.leaving(), MemberStatus.exiting(), MemberStatus.down())
+            .contains(cluster.selfMember().status());
+  }
+
+  /** Null when the start is complete. */
+  private String awaitedForStart() {
+    if (!ready.isDone()) {
+      String controller = view.controllerAddress();
+      return controller == null
+          ? "a controller, which the voters %s must elect".formatted(voterAddresses())
+          : "the controller at %s to accept it".formatted(controller);
+    }
+    if (!isMember()) {
+      return "the Akka cluster to let it join";
+    }
+    return runsAllReplicas() ? null : "its replicas to start and recover their logs";
   }
 
   /** The addresses of the voters that the quorum has recorded; at first, those of the settings. */
@@ -300,12 +331,13 @@ public final class Node implements Extension {
     actor.tell(new NodeActor.CreateQuorum());
   }
 
-  /** Completes when this build does not support the cluster's feature level. */
-  public CompletionStage<Void> misfit() {
-    return misfit;
+  /** Runs the application's callbacks for a node that has failed. */
+  public void reportFailure(String reason) {
+    ready.completeExceptionally(new IllegalStateException(reason));
+    refusal.complete(reason);
   }
 
-  /** Completes when the directory has the data of another cluster, and before {@link #misfit}. */
+  /** Completes when the node has failed, or its directory has the data of another cluster. */
   public CompletionStage<String> refused() {
     return refusal;
   }
@@ -318,13 +350,14 @@ public final class Node implements Extension {
   /** Joins the Akka cluster of the active controller, or forms it. */
   public void joinCluster(Runnable restartNode) {
     system.systemActorOf(
-        ClusterJoin.create(
-            new ClusterJoin.Node(
-                this::voterAddresses,
-                view::unfenced,
-                view::controllerAddress,
-                () -> view.isRegistered(view.image()),
-                restartNode)),
+        OnFailure.RESTART.supervise(
+            ClusterJoin.create(
+                new ClusterJoin.Node(
+                    this::voterAddresses,
+                    view::unfenced,
+                    view::controllerAddress,
+                    () -> view.isRegistered(view.image()),
+                    restartNode))),
         ClusterJoin.NAME,
         OWN_THREADS);
   }
@@ -386,22 +419,10 @@ public final class Node implements Extension {
 
   private void wasRefused(BrokerEffect.Refused refused) {
     if (refused.error() == ErrorCode.UNSUPPORTED_VERSION) {
-      doesNotFit(refused.reason());
+      supervisor.fail(refused.reason());
     } else {
       refusal.completeAsync(refused::reason, system.executionContext());
     }
-  }
-
-  /** The application gets the reason before the end of the actor system hides it. */
-  private void doesNotFit(String reason) {
-    system
-        .executionContext()
-        .execute(
-            () -> {
-              ready.completeExceptionally(new IllegalStateException(reason));
-              refusal.complete(reason);
-              misfit.complete(null);
-            });
   }
 
   private void imageChanged(MetadataImage newer) {
@@ -437,7 +458,7 @@ public final class Node implements Extension {
 
   /** On another thread: an application's callbacks must not run in the broker's actor. */
   private void reportReady() {
-    if (!ready.isDone() && view.isReady()) {
+    if (!ready.isDone() && isReady()) {
       ready.completeAsync(Done::getInstance, system.executionContext());
     }
   }

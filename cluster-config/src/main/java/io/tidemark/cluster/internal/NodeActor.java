@@ -12,12 +12,13 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.broker.actor.BrokerNode;
 import io.tidemark.controller.actor.ControllerReplica;
+import io.tidemark.retry.RestartLimit;
+import io.tidemark.supervision.OnFailure;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.version.UnsupportedLevelException;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
-import java.time.Duration;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The parent of a node's Tidemark actors: its broker, and its member of the controller quorum. */
@@ -39,49 +40,42 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
 
   private record RestartController() implements Command {}
 
-  private static final Duration FIRST_RESTART = Duration.ofSeconds(1);
-  private static final Duration LAST_RESTART = Duration.ofMinutes(1);
-
   private final TimerScheduler<Command> timers;
   private final Behavior<ReplicaMessage> controllerBehavior;
   private final ActorRef<BrokerMessage> broker;
-  private final Consumer<String> misfit;
+  private final RestartLimit restarts = new RestartLimit();
   private ActorRef<ReplicaMessage> controller;
-  private Duration restart = FIRST_RESTART;
-  private long startedAt;
 
   private NodeActor(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       Behavior<BrokerMessage> broker,
-      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller,
-      Consumer<String> misfit) {
+      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
     super(context);
     this.timers = timers;
-    this.misfit = misfit;
-    this.broker = context.spawn(broker, "broker", DispatcherSelector.sameAsParent());
+    this.broker =
+        context.spawn(
+            OnFailure.FAIL_NODE.supervise(broker), "broker", DispatcherSelector.sameAsParent());
     this.controllerBehavior = controller.apply(this.broker);
     startController();
   }
 
-  /**
-   * @param misfit gets the reason when the metadata has a feature level above this build's
-   */
   static Behavior<Command> create(
       Behavior<BrokerMessage> broker,
-      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller,
-      Consumer<String> misfit) {
+      Function<ActorRef<BrokerMessage>, Behavior<ReplicaMessage>> controller) {
     return Behaviors.setup(
         context ->
-            Behaviors.withTimers(
-                timers -> new NodeActor(context, timers, broker, controller, misfit)));
+            Behaviors.withTimers(timers -> new NodeActor(context, timers, broker, controller)));
   }
 
   private void startController() {
     controller =
-        getContext().spawn(controllerBehavior, "controller", DispatcherSelector.sameAsParent());
+        getContext()
+            .spawn(
+                OnFailure.OWNER_DECIDES.supervise(controllerBehavior),
+                "controller",
+                DispatcherSelector.sameAsParent());
     getContext().watch(controller);
-    startedAt = System.nanoTime();
   }
 
   @Override
@@ -116,12 +110,13 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
     ActorRef<BrokerNode.Left> handOverController =
         getContext()
             .spawnAnonymous(
-                Behaviors.receiveMessage(
-                    left -> {
-                      controller.tell(new ControllerReplica.Resign());
-                      leave.replyTo().tell(left);
-                      return Behaviors.stopped();
-                    }),
+                OnFailure.OWNER_DECIDES.supervise(
+                    Behaviors.receiveMessage(
+                        left -> {
+                          controller.tell(new ControllerReplica.Resign());
+                          leave.replyTo().tell(left);
+                          return Behaviors.stopped();
+                        })),
                 DispatcherSelector.sameAsParent());
     broker.tell(new BrokerNode.Leave(handOverController));
     return this;
@@ -131,16 +126,21 @@ final class NodeActor extends AbstractBehavior<NodeActor.Command> {
    * Its log is damaged, and may be readable later. The member itself retries after other failures.
    */
   private Behavior<Command> onControllerTerminated(Terminated terminated) {
-    if (terminated instanceof ChildFailed failed
-        && failed.getCause() instanceof UnsupportedLevelException level) {
-      misfit.accept(level.getMessage());
-      return this;
+    Supervisor supervisor = Supervisor.get(getContext().getSystem());
+    Throwable cause =
+        terminated instanceof ChildFailed failed
+            ? failed.getCause()
+            : new IllegalStateException(
+                "it stops after each restart; see the errors before this one");
+    if (cause instanceof UnsupportedLevelException) {
+      supervisor.fail(cause.getMessage());
+    } else {
+      restarts
+          .pauseAfterFailure(System.nanoTime())
+          .ifPresentOrElse(
+              pause -> timers.startSingleTimer(new RestartController(), pause),
+              () -> supervisor.failed("member of the controller quorum", cause));
     }
-    boolean ranLong = System.nanoTime() - startedAt > LAST_RESTART.toNanos();
-    Duration doubled = restart.multipliedBy(2);
-    Duration next = doubled.compareTo(LAST_RESTART) > 0 ? LAST_RESTART : doubled;
-    restart = ranLong ? FIRST_RESTART : next;
-    timers.startSingleTimer(new RestartController(), restart);
     return this;
   }
 

@@ -27,6 +27,7 @@ import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.stream.Head;
 import io.tidemark.stream.IndexCheckpoint;
 import io.tidemark.stream.StreamWalk;
+import io.tidemark.supervision.OnFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -78,7 +79,9 @@ public final class NodeJournal implements Streams, NodeObserver {
     this.standbys = standbys;
     this.reader =
         system.systemActorOf(
-            JournalReader.create(self, broker), "tidemark-journal-reads", Props.empty());
+            OnFailure.FAIL_NODE.supervise(JournalReader.create(self, broker)),
+            "tidemark-journal-reads",
+            Props.empty());
   }
 
   /**

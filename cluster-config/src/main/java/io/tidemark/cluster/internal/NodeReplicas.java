@@ -23,6 +23,7 @@ import io.tidemark.replica.actor.SharedThrottle;
 import io.tidemark.replica.actor.TailCache;
 import io.tidemark.replication.Throttle;
 import io.tidemark.security.RequestGate;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
@@ -82,7 +83,10 @@ final class NodeReplicas {
       system
           .scheduler()
           .scheduleWithFixedDelay(
-              ANNOUNCE_INTERVAL, ANNOUNCE_INTERVAL, archive::announce, system.executionContext());
+              ANNOUNCE_INTERVAL,
+              ANNOUNCE_INTERVAL,
+              Supervisor.get(system).vital(archive::announce),
+              system.executionContext());
     }
     this.cache = new TailCache.Budget(settings.tailCacheBytes());
     this.throttle =

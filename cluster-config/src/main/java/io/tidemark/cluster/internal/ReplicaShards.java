@@ -17,6 +17,8 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.supervision.OnFailure;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.wire.ReplicaMessage;
 import java.util.List;
 import java.util.UUID;
@@ -68,17 +70,22 @@ public final class ReplicaShards {
     ClusterShardingSettings settings =
         ClusterShardingSettings.fromConfig(OWN_SETTINGS.withFallback(inherited))
             .withNoPassivationStrategy();
-    return new ReplicaShards(
+    ActorRef<ShardingEnvelope<ReplicaMessage>> region =
         ClusterSharding.get(system)
             .init(
-                Entity.of(KEY, context -> replica.apply(partitionOf(context.getEntityId())))
+                Entity.of(
+                        KEY,
+                        context ->
+                            OnFailure.OWNER_DECIDES.supervise(
+                                replica.apply(partitionOf(context.getEntityId()))))
                     .withMessageExtractor(new Extractor())
                     .withSettings(settings)
                     .withEntityProps(DispatcherSelector.fromConfig("tidemark.dispatcher"))
                     .withStopMessage(new PartitionReplica.Stop())
                     .withAllocationStrategy(
-                        new BrokerAllocation(Adapter.toClassic(system), image))),
-        Cluster.get(system).selfMember().uniqueAddress().longUid());
+                        new BrokerAllocation(Adapter.toClassic(system), image)));
+    Supervisor.get(system).watch(Adapter.toClassic(region));
+    return new ReplicaShards(region, Cluster.get(system).selfMember().uniqueAddress().longUid());
   }
 
   /**

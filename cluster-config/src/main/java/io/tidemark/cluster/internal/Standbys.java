@@ -23,6 +23,7 @@ import io.tidemark.standby.Standby;
 import io.tidemark.standby.StandbySet;
 import io.tidemark.standby.StandbyStatus;
 import io.tidemark.standby.StateHost;
+import io.tidemark.supervision.OnFailure;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -217,7 +218,7 @@ public final class Standbys implements NodeObserver {
     try {
       one.actor =
           system.systemActorOf(
-              CoordinatorRuntimeActor.create(setup),
+              OnFailure.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)),
               "tidemark-standby-" + UUID.randomUUID(),
               DispatcherSelector.fromConfig(kind.dispatcher()));
     } catch (IllegalStateException terminating) {

@@ -16,6 +16,7 @@ import io.tidemark.cluster.journal.Replay;
 import io.tidemark.cluster.journal.StoredEvent;
 import io.tidemark.common.JournalException;
 import io.tidemark.stream.Head;
+import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,6 +52,11 @@ public final class JournalPlugin extends AsyncWriteJournal {
   private final Map<String, Recovery> recoveries = new ConcurrentHashMap<>();
 
   private ReplayMessages request;
+
+  @Override
+  public void preStart() {
+    Supervisor.get(context().system()).watch(self());
+  }
 
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {

@@ -8,6 +8,7 @@ import akka.persistence.SnapshotSelectionCriteria;
 import akka.persistence.snapshot.japi.SnapshotStore;
 import io.tidemark.cluster.journal.JournalRecord.SnapshotRange;
 import io.tidemark.cluster.journal.SnapshotStore.Snapshot;
+import io.tidemark.supervision.Supervisor;
 import java.util.Optional;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
@@ -19,6 +20,11 @@ public final class SnapshotPlugin extends SnapshotStore {
   private final ActorSystem<?> system = Adapter.toTyped(context().system());
   private final Stores stores = Stores.of(system);
   private final Payloads payloads = new Payloads(system);
+
+  @Override
+  public void preStart() {
+    Supervisor.get(context().system()).watch(self());
+  }
 
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(

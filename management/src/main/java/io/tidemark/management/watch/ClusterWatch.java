@@ -16,6 +16,8 @@ import io.tidemark.management.status.History;
 import io.tidemark.management.status.Status;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataChange;
+import io.tidemark.supervision.OnFailure;
+import io.tidemark.supervision.Supervisor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -78,11 +80,12 @@ public final class ClusterWatch implements Extension {
     long process = akka.cluster.typed.Cluster.get(system).selfMember().uniqueAddress().longUid();
     var changes =
         system.systemActorOf(
-            Behaviors.<MetadataChange>receiveMessage(
-                change -> {
-                  changed(change, process);
-                  return Behaviors.same();
-                }),
+            OnFailure.KEEP_RESTARTING.supervise(
+                Behaviors.<MetadataChange>receiveMessage(
+                    change -> {
+                      changed(change, process);
+                      return Behaviors.same();
+                    })),
             "tidemark-history",
             DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
     system
@@ -91,7 +94,11 @@ public final class ClusterWatch implements Extension {
         .subscribe(Adapter.toClassic(changes), MetadataChange.class);
     system
         .scheduler()
-        .scheduleWithFixedDelay(Duration.ZERO, INTERVAL, this::refresh, system.executionContext());
+        .scheduleWithFixedDelay(
+            Duration.ZERO,
+            INTERVAL,
+            Supervisor.get(system).vital(this::refresh),
+            system.executionContext());
   }
 
   private void refresh() {

@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.management.status.NodeReport;
 import io.tidemark.management.status.Peer;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.wire.ControlMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -66,6 +67,11 @@ final class ReportServer extends AbstractActor {
         () -> reports.get().thenApplyAsync(ReportServer::encode, executor);
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(Props.create(ReportServer.class, () -> new ReportServer(source)), NAME);
+  }
+
+  @Override
+  public void preStart() {
+    Supervisor.get(context().system()).watch(self());
   }
 
   @Override

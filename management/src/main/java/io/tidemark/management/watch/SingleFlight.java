@@ -20,7 +20,8 @@ final class SingleFlight<T> {
   synchronized CompletableFuture<T> get() {
     if (last == null || last.isDone() && System.nanoTime() - startedAt >= freshNanos) {
       startedAt = System.nanoTime();
-      last = work.get().toCompletableFuture();
+      // An exception fails only this result.
+      last = CompletableFuture.completedFuture(work).thenCompose(Supplier::get);
     }
     return last;
   }

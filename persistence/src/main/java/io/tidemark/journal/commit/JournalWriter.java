@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,10 +57,11 @@ public final class JournalWriter {
   private boolean busy;
 
   /** Creates a writer and starts its thread. */
-  public JournalWriter(String name, GroupCommit commit, QueueLimits limits) {
+  public JournalWriter(ThreadFactory threads, String name, GroupCommit commit, QueueLimits limits) {
     this.commit = commit;
     this.limits = limits;
-    this.thread = new Thread(this::run, name);
+    this.thread = threads.newThread(this::run);
+    thread.setName(name);
     thread.setDaemon(true);
     thread.start();
   }

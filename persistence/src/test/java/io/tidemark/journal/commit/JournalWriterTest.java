@@ -63,7 +63,7 @@ class JournalWriterTest {
               }
             },
             StorageMetrics.NONE);
-    JournalWriter writer = new JournalWriter("writer-under-test", commit, limits);
+    JournalWriter writer = new JournalWriter(Thread::new, "writer-under-test", commit, limits);
     writers.add(writer);
     return writer;
   }

@@ -117,7 +117,7 @@ class ManyIdsTest {
               StorageMetrics.NONE);
       JournalWriter writer =
           new JournalWriter(
-              "writer", commit, new QueueLimits(ids, 64 << 20, Duration.ofMinutes(5)));
+              Thread::new, "writer", commit, new QueueLimits(ids, 64 << 20, Duration.ofMinutes(5)));
       for (int round = 1; round <= 2; round++) {
         List<CompletableFuture<Object>> writes = new ArrayList<>();
         for (int id = 0; id < ids; id++) {

@@ -36,6 +36,7 @@ import io.tidemark.replica.actor.LocalReplicas;
 import io.tidemark.replica.actor.PartitionReplica;
 import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.security.RequestGate;
+import io.tidemark.supervision.OnFailure;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.BrokerMessage.AskGroup;
@@ -175,14 +176,16 @@ public final class BrokerNode extends AbstractBehavior<BrokerMessage> {
     this.answers = context.messageAdapter(ControllerAnswered.class, WrappedControllerResponse::new);
     this.coordinators =
         context.spawn(
-            CoordinatorRuntimeActor.create(
-                new CoordinatorRuntimeActor.Setup(
-                    self,
-                    id -> new CoordinatorRuntime(self, CoordinatorKinds.all(setup.groups()), id),
-                    (request, answer) -> running.ask(request, true, answer::accept),
-                    setup.remote(),
-                    (request, answer) -> broker.tell(new Control(request, answer::accept)),
-                    running::limitCompaction)),
+            OnFailure.RESTART.supervise(
+                CoordinatorRuntimeActor.create(
+                    new CoordinatorRuntimeActor.Setup(
+                        self,
+                        id ->
+                            new CoordinatorRuntime(self, CoordinatorKinds.all(setup.groups()), id),
+                        (request, answer) -> running.ask(request, true, answer::accept),
+                        setup.remote(),
+                        (request, answer) -> broker.tell(new Control(request, answer::accept)),
+                        running::limitCompaction))),
             "coordinators",
             DispatcherSelector.sameAsParent());
     timers.startTimerWithFixedDelay(new Tick(), Duration.ofNanos(BrokerCore.TICK_NANOS));

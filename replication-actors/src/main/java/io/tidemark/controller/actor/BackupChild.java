@@ -7,16 +7,16 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.retry.RestartLimit;
+import io.tidemark.supervision.OnFailure;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.wire.ReplicaMessage;
-import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Runs the actor for backups while this node is the active controller, a new one in each epoch. */
 final class BackupChild {
-
-  private static final Duration RESTART = Duration.ofSeconds(1);
 
   /** The actor has failed, or its pause after that is over. */
   record Stopped(ActorRef<BackupMessage> actor, boolean paused)
@@ -25,6 +25,7 @@ final class BackupChild {
   private final ActorContext<ReplicaMessage> context;
   private final Function<ActorRef<ReplicaMessage>, Behavior<BackupMessage>> behavior;
   private final Supplier<BackupMessage.Metadata> metadata;
+  private final RestartLimit restarts = new RestartLimit();
   private ActorRef<BackupMessage> actor;
 
   BackupChild(
@@ -40,7 +41,8 @@ final class BackupChild {
     stop();
     actor =
         context.spawnAnonymous(
-            behavior.apply(context.getSelf()), DispatcherSelector.sameAsParent());
+            OnFailure.OWNER_DECIDES.supervise(behavior.apply(context.getSelf())),
+            DispatcherSelector.sameAsParent());
     context.watchWith(actor, new Stopped(actor, false));
     metadataChanged();
   }
@@ -56,7 +58,13 @@ final class BackupChild {
     if (isCurrent(stopped.actor()) && stopped.paused()) {
       start();
     } else if (isCurrent(stopped.actor())) {
-      context.scheduleOnce(RESTART, context.getSelf(), new Stopped(actor, true));
+      restarts
+          .pauseAfterFailure(System.nanoTime())
+          .ifPresentOrElse(
+              pause -> context.scheduleOnce(pause, context.getSelf(), new Stopped(actor, true)),
+              () ->
+                  Supervisor.get(context.getSystem())
+                      .fail("Tidemark's actor for backups fails after each restart"));
     }
   }
 

@@ -5,7 +5,6 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.PreRestart;
-import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -33,8 +32,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * The actor that runs a {@link CoordinatorCore}. After a failure it restarts, and reads the state
- * from the logs.
+ * The actor that runs a {@link CoordinatorCore}. After a restart, it reads the state from the logs.
  */
 public final class CoordinatorRuntimeActor
     extends AbstractBehavior<CoordinatorRuntimeActor.Command> {
@@ -73,7 +71,6 @@ public final class CoordinatorRuntimeActor
 
   private record Tick() implements Command {}
 
-  private static final Duration RESTART = Duration.ofMillis(50);
   private static final long ORIGIN = System.nanoTime();
 
   private final TimerScheduler<Command> timers;
@@ -110,12 +107,10 @@ public final class CoordinatorRuntimeActor
 
   public static Behavior<Command> create(Setup setup) {
     AtomicReference<MetadataImage> image = new AtomicReference<>(MetadataImage.EMPTY);
-    return Behaviors.supervise(
-            Behaviors.<Command>setup(
-                context ->
-                    Behaviors.withTimers(
-                        timers -> new CoordinatorRuntimeActor(context, timers, setup, image))))
-        .onFailure(SupervisorStrategy.restartWithBackoff(RESTART, Duration.ofSeconds(10), 0.1));
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> new CoordinatorRuntimeActor(context, timers, setup, image)));
   }
 
   @Override

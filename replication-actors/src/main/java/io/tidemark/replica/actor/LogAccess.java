@@ -21,6 +21,7 @@ import io.tidemark.record.FileRegion;
 import io.tidemark.replica.ReplicaInput;
 import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.stream.StreamWalk;
+import io.tidemark.supervision.OnFailure;
 import io.tidemark.wire.ReplicaMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,7 +97,9 @@ public final class LogAccess {
         () -> {
           ActorRef<PartitionLog.Command> child =
               context.spawn(
-                  PartitionLog.create(persistenceId, place.journal(), place.snapshotStore(), owner),
+                  OnFailure.OWNER_DECIDES.supervise(
+                      PartitionLog.create(
+                          persistenceId, place.journal(), place.snapshotStore(), owner)),
                   "log",
                   DispatcherSelector.sameAsParent());
           context.watch(child);

@@ -37,6 +37,7 @@ import io.tidemark.replication.ReplicaEffect;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Throttle;
 import io.tidemark.security.RequestGate;
+import io.tidemark.supervision.Supervisor;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.Callers;
 import io.tidemark.wire.ReplicaMessage;
@@ -135,6 +136,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAnswers;
 
   private boolean removed;
+
+  /** Whether the broker has ordered the stop, or has been told of the failure. */
+  private boolean isStopKnown;
 
   private PartitionReplica(
       ActorContext<ReplicaMessage> context,
@@ -418,15 +422,20 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private void reportFailure(Throwable cause) {
+    isStopKnown = true;
     node.broker().tell(core.failure(LogAccess.reasonOf(cause), LogDamage.isIn(cause)));
   }
 
   private Behavior<ReplicaMessage> onStop(Stop stop) {
+    isStopKnown = true;
     return Behaviors.stopped();
   }
 
   private Behavior<ReplicaMessage> onPostStop(PostStop signal) {
     node.running().leave(partition, getContext().getSelf());
+    if (!removed && !isStopKnown && !Supervisor.get(getContext().getSystem()).isEnding()) {
+      reportFailure(new IllegalStateException("its actor was stopped"));
+    }
     core.close();
     archive.close();
     log.close();

@@ -29,6 +29,7 @@ import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.record.RecordBatchBuilder;
+import io.tidemark.supervision.OnFailure;
 import io.tidemark.wire.BrokerMessage.GroupAnswered;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -63,24 +64,25 @@ class GroupCoordinatorsTest {
 
     coordinators =
         kit.spawn(
-            CoordinatorRuntimeActor.create(
-                new CoordinatorRuntimeActor.Setup(
-                    SELF,
-                    id ->
-                        new CoordinatorRuntime(
-                            SELF, CoordinatorKinds.all(GroupSettings.DEFAULT), id),
-                    (request, answer) -> {
-                      if (failures.getAndDecrement() > 0) {
-                        throw new IllegalStateException("fails as the test says");
-                      }
-                      answer.accept(
-                          List.of(replica, second)
-                              .get(request.partition().partition())
-                              .answer(request));
-                    },
-                    null,
-                    null,
-                    null)));
+            OnFailure.RESTART.supervise(
+                CoordinatorRuntimeActor.create(
+                    new CoordinatorRuntimeActor.Setup(
+                        SELF,
+                        id ->
+                            new CoordinatorRuntime(
+                                SELF, CoordinatorKinds.all(GroupSettings.DEFAULT), id),
+                        (request, answer) -> {
+                          if (failures.getAndDecrement() > 0) {
+                            throw new IllegalStateException("fails as the test says");
+                          }
+                          answer.accept(
+                              List.of(replica, second)
+                                  .get(request.partition().partition())
+                                  .answer(request));
+                        },
+                        null,
+                        null,
+                        null))));
   }
 
   @AfterEach

@@ -1,0 +1,55 @@
+package io.tidemark.supervision;
+
+import akka.actor.typed.BackoffSupervisorStrategy;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.SupervisorStrategy;
+import akka.actor.typed.javadsl.Behaviors;
+import java.time.Duration;
+
+/**
+ * What follows when an actor fails. Akka would just stop it, and leave a node that is alive and
+ * useless. So each actor starts through {@link #supervise}; {@code SourcesTest} checks that.
+ */
+public enum OnFailure {
+  /** For an actor whose state only a new node can rebuild. */
+  FAIL_NODE,
+
+  /** It restarts with back-off. The node fails if {@link #MAX_RESTARTS} in a row do not help. */
+  RESTART,
+
+  /**
+   * It restarts with back-off, without a limit. For an actor that serves only one partition of an
+   * application's state, or monitoring. The same input would otherwise end all nodes.
+   */
+  KEEP_RESTARTING,
+
+  /** It stops. Its owner notices that, and starts another one or fails the waiting calls. */
+  OWNER_DECIDES;
+
+  /** They take about half a minute. */
+  static final int MAX_RESTARTS = 10;
+
+  /** Longer than the longest back-off, so that rare failures do not add up. */
+  private static final Duration HEALTHY = Duration.ofSeconds(15);
+
+  private static final BackoffSupervisorStrategy BACK_OFF =
+      SupervisorStrategy.restartWithBackoff(Duration.ofMillis(50), Duration.ofSeconds(10), 0.1)
+          .withResetBackoffAfter(HEALTHY);
+
+  /**
+   * Returns the behavior to spawn. An actor may stop itself. Any other stop cannot be undone, and
+   * fails the node unless the owner decides.
+   */
+  public <T> Behavior<T> supervise(Behavior<T> actor) {
+    return switch (this) {
+      case FAIL_NODE -> VitalBehavior.of(actor);
+      case RESTART ->
+          VitalBehavior.of(
+              Behaviors.supervise(actor)
+                  .onFailure(Throwable.class, BACK_OFF.withMaxRestarts(MAX_RESTARTS)));
+      case KEEP_RESTARTING ->
+          VitalBehavior.of(Behaviors.supervise(actor).onFailure(Throwable.class, BACK_OFF));
+      case OWNER_DECIDES -> actor;
+    };
+  }
+}
