@@ -1,57 +1,48 @@
 package io.tidemark.machine;
 
-import com.fasterxml.jackson.databind.JavaType;
-import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.codec.Changes;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** The handlers of a type, by the simple names of their classes. Immutable. */
+/** The handlers of a type by their classes, and the migrations of its classes. Immutable. */
 record Handlers<E, S>(
-    Map<String, Entry<CommandHandler<E, S, Object, ?>>> commands,
-    Map<String, Entry<BiFunction<S, Object, ?>>> queries,
-    Map<String, Entry<BiFunction<S, Object, S>>> events) {
-
-  /**
-   * @param reply the declared type of the reply; for an event, its own type
-   */
-  record Entry<H>(String name, JavaType type, JavaType reply, H handler) {}
+    Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,
+    Map<Class<?>, BiFunction<S, Object, ?>> queries,
+    Map<Class<?>, BiFunction<S, Object, S>> events,
+    Changes changes) {
 
   static <E, S> Handlers<E, S> none() {
-    return new Handlers<>(Map.of(), Map.of(), Map.of());
+    return new Handlers<>(Map.of(), Map.of(), Map.of(), Changes.NONE);
   }
 
   <R, C> Handlers<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> any =
         (state, it, to) -> handler.apply(state, type.cast(it), to);
-    return new Handlers<>(plus(commands, type, Command.class, any), queries, events);
+    return new Handlers<>(plus(commands, type, any), queries, events, changes);
   }
 
   <Q> Handlers<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> any = (state, it) -> handler.apply(state, type.cast(it));
-    return new Handlers<>(commands, plus(queries, type, Query.class, any), events);
+    return new Handlers<>(commands, plus(queries, type, any), events, changes);
   }
 
   <T> Handlers<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> any = (state, it) -> handler.apply(state, type.cast(it));
-    return new Handlers<>(commands, queries, plus(events, type, null, any));
+    return new Handlers<>(commands, queries, plus(events, type, any), changes);
   }
 
-  private static <H> Map<String, Entry<H>> plus(
-      Map<String, Entry<H>> known, Class<?> type, @Nullable Class<?> withReply, H handler) {
-    Map<String, Entry<H>> all = new HashMap<>(known);
+  Handlers<E, S> with(Migration migration) {
+    return new Handlers<>(commands, queries, events, changes.plus(migration.steps));
+  }
+
+  private static <H> Map<Class<?>, H> plus(Map<Class<?>, H> known, Class<?> type, H handler) {
+    Map<Class<?>, H> all = new HashMap<>(known);
     for (Class<?> each : classesOf(type).toList()) {
-      String name = each.getSimpleName();
-      JavaType own = PayloadCodec.typeOf(each);
-      JavaType reply = withReply == null ? own : PayloadCodec.argumentOf(each, withReply);
-      Entry<H> other = all.put(name, new Entry<>(name, own, reply, handler));
-      if (other != null) {
-        throw new IllegalArgumentException(
-            "%s and %s have handlers and the same simple name; keep one, or rename one"
-                .formatted(other.type().getRawClass().getName(), each.getName()));
+      if (all.put(each, handler) != null) {
+        throw new IllegalArgumentException(each.getName() + " has two handlers; keep one");
       }
     }
     return Map.copyOf(all);

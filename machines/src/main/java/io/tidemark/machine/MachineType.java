@@ -24,9 +24,9 @@ import java.util.function.BiFunction;
  * empty state takes no space.
  *
  * <p>A class with a binding in Akka's serialization uses that serializer. All others are stored as
- * JSON, including the collections of PCollections. Commands, queries and events are known by their
- * simple class names, so do not rename them. A handler for a sealed interface gets all of its
- * classes.
+ * JSON. A value comes back as it was, or is refused. Code refuses data that it does not fully
+ * understand, so declare each change of a class {@link #withMigration with a migration}. A handler
+ * for a sealed interface gets all of its classes.
  *
  * @param <E> type of the events
  * @param <S> type of the state
@@ -152,8 +152,17 @@ public final class MachineType<E, S> {
    * Effects#version}.
    */
   public MachineType<E, S> withVersion(int version) {
-    requireAtLeast(1, version, "version");
+    requireAtLeast(handlers.changes().version(), version, "version");
     return with(settings.withVersion(version));
+  }
+
+  /**
+   * Declares changes of the classes or of the empty state, and raises the {@link #withVersion
+   * version} to the migration's. Declare the oldest migration first.
+   */
+  public MachineType<E, S> withMigration(Migration migration) {
+    return with(handlers.with(migration))
+        .withVersion(Math.max(settings.version(), migration.version));
   }
 
   private void requireAtLeast(long least, long value, String what) {

@@ -95,7 +95,8 @@ public final class Machines implements Extension {
    * <p>A new topic gets three replicas. It gets fewer, and the nodes warn of it later, if the
    * cluster has fewer voters and fewer registered nodes at that moment.
    *
-   * @throws IllegalArgumentException when another type with the same name was started here
+   * @throws IllegalArgumentException when another type with the same name was started here, a
+   *     declared class or the empty state cannot be stored, or a migration does not fit its class
    */
   @SuppressWarnings("unchecked") // The set is that of this very type.
   public synchronized <S> MachineSet<S> init(MachineType<?, S> type) {

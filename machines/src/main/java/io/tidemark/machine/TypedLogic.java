@@ -1,78 +1,117 @@
 package io.tidemark.machine;
 
-import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.codec.Types;
+import io.tidemark.machine.codec.ValueCodec;
+import io.tidemark.machine.codec.Values;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
 /** Runs the handlers of a type on serialized messages. */
-record TypedLogic<E, S>(
-    String name, S empty, Handlers<E, S> handlers, MachineSettings settings, PayloadCodec codec)
-    implements TypeLogic<S> {
+final class TypedLogic<E, S> implements TypeLogic<S> {
+  private final String name;
+  private final S empty;
+  private final Handlers<E, S> handlers;
+  private final MachineSettings settings;
+  private final ValueCodec calls;
+  private final ValueCodec events;
+  private final ValueCodec states;
 
-  /** A snapshot always names its class, because the empty state's class may change. */
-  private static final JavaType ANY = PayloadCodec.typeOf(Object.class);
+  /** By the class of the command or the query. */
+  private final Map<Class<?>, ValueCodec> replies = new HashMap<>();
 
-  private static final ClassValue<String> NAMES =
-      new ClassValue<>() {
-        @Override
-        protected String computeValue(Class<?> type) {
-          return type.getSimpleName();
-        }
-      };
+  /** Refuses a type whose declared classes or empty state cannot be stored. */
+  TypedLogic(
+      String name, S empty, Handlers<E, S> handlers, MachineSettings settings, PayloadCodec codec) {
+    this.name = name;
+    this.empty = empty;
+    this.handlers = handlers;
+    this.settings = settings;
+    var codecs =
+        new ValueCodec.Factory(
+            "machine type '%s'".formatted(name), handlers.changes(), codec.bindings());
+    for (Class<?> it : handlers.queries().keySet()) {
+      replies.put(it, codecs.replies(it, Types.replyOf(it, Query.class)));
+    }
+    for (Class<?> it : handlers.commands().keySet()) {
+      replies.put(it, codecs.replies(it, Types.replyOf(it, Command.class)));
+    }
+    this.calls = codecs.calls(replies.keySet());
+    this.events = codecs.events(handlers.events().keySet());
+    this.states = codecs.states(empty);
+    snapshot(empty);
+  }
 
-  private <H> Handlers.Entry<H> find(Map<String, Handlers.Entry<H>> all, String what, String type) {
-    Handlers.Entry<H> found = all.get(type);
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public MachineSettings settings() {
+    return settings;
+  }
+
+  @Override
+  public S empty() {
+    return empty;
+  }
+
+  private <H> H find(Map<Class<?>, H> all, String what, Object message) {
+    H found = all.get(Types.classOf(message));
     if (found == null) {
       throw new IllegalArgumentException(
-          "type '%s' has no handler for the %s %.200s; add it with on%s"
-              .formatted(name, what.toLowerCase(java.util.Locale.ROOT), type, what));
+          "type '%s' has no handler for the %s %s; add it with on%s"
+              .formatted(
+                  name,
+                  what.toLowerCase(Locale.ROOT),
+                  Types.classOf(message).getSimpleName(),
+                  what));
     }
     return found;
   }
 
-  private <H> Handlers.Entry<H> entryOf(
-      Map<String, Handlers.Entry<H>> all, String what, Object it) {
-    Class<?> type = it instanceof Enum<?> constant ? constant.getDeclaringClass() : it.getClass();
-    Handlers.Entry<H> found = find(all, what, NAMES.get(type));
-    return found.type().hasRawClass(type) ? found : find(all, what, type.getName() + " ");
-  }
-
-  private Handlers.Entry<?> entryOfCall(Object message) {
-    return message instanceof Command<?, ?>
-        ? entryOf(handlers.commands(), "Command", message)
-        : entryOf(handlers.queries(), "Query", message);
+  private ValueCodec repliesTo(Object call) {
+    return find(replies, call instanceof Command ? "Command" : "Query", call);
   }
 
   @Override
   public Payload encodeCall(Object message) {
-    return codec.encode(entryOfCall(message).name(), message);
+    repliesTo(message);
+    return calls.encode(message);
+  }
+
+  @Override
+  public Object decodeCall(Payload call) {
+    return calls.decode(call);
   }
 
   @Override
   public Object decodeReply(Object message, Payload reply) {
-    return codec.decodeValue(reply, entryOfCall(message).reply());
+    return repliesTo(message).decode(reply);
   }
 
   @Override
   public Object decodeEvent(Payload event) {
-    return codec.decode(
-        event, find(handlers.events(), "Event", PayloadCodec.nameOf(event)).type(), true);
+    return events.decode(event);
   }
 
   @Override
   public Decision<S> decide(S state, Payload command, Context context) {
-    var entry = find(handlers.commands(), "Command", PayloadCodec.nameOf(command));
-    Object message = codec.decode(command, entry.type(), false);
-    Effect<E, S, ?> effect = entry.handler().apply(state, message, new Effects<>(context));
-    List<Payload> events = new ArrayList<>(effect.events.size());
+    Object message = calls.decode(command);
+    Effect<E, S, ?> effect =
+        find(handlers.commands(), "Command", message).apply(state, message, new Effects<>(context));
+    List<Payload> written = new ArrayList<>(effect.events.size());
     for (E event : effect.events) {
-      events.add(codec.encode(entryOf(handlers.events(), "Event", event).name(), event));
+      find(handlers.events(), "Event", event);
+      written.add(events.encode(event));
     }
     List<Timer> timers = new ArrayList<>(effect.timers.size());
     for (Effect.Timer it : effect.timers) {
@@ -81,49 +120,39 @@ record TypedLogic<E, S>(
           new Timer(it.key(), later == null ? null : encodeCall(later), it.delayMs(), it.atMs()));
     }
     return new Decision<>(
-        events, timers, after -> codec.encodeValue(effect.reply.apply(after), entry.reply()));
+        written, timers, after -> repliesTo(message).encode(effect.reply.apply(after)));
   }
 
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
-    return commandOf(first).equals(commandOf(second));
-  }
-
-  private Object commandOf(Payload command) {
-    return codec.decode(
-        command, find(handlers.commands(), "Command", PayloadCodec.nameOf(command)).type(), false);
+    Object one = calls.decode(first);
+    Object other = calls.decode(second);
+    // The sets of two callers may have different orders.
+    return Values.same(one, other) || one instanceof Record && one.equals(other);
   }
 
   @Override
-  public S apply(S state, Payload event) {
-    var entry = find(handlers.events(), "Event", PayloadCodec.nameOf(event));
+  public S apply(S state, Payload payload) {
+    Object event = events.decode(payload);
     return Objects.requireNonNull(
-        entry.handler().apply(state, codec.decode(event, entry.type(), true)),
+        find(handlers.events(), "Event", event).apply(state, event),
         "an event handler returned null");
   }
 
   @Override
-  public Payload query(S state, Payload query) {
-    var entry = find(handlers.queries(), "Query", PayloadCodec.nameOf(query));
-    Object answer = entry.handler().apply(state, codec.decode(query, entry.type(), false));
-    return codec.encodeValue(answer, entry.reply());
+  public Payload query(S state, Payload payload) {
+    Object query = calls.decode(payload);
+    return repliesTo(query).encode(find(handlers.queries(), "Query", query).apply(state, query));
   }
 
-  /**
-   * A state without {@code equals}, or with arrays, can be compared only by its bytes. That would
-   * not notice a collection whose elements have come back as maps.
-   */
+  /** The codec should make this check needless. But a snapshot is rare, and final. */
   @Override
   public Payload snapshot(S state) {
-    Payload snapshot = codec.encodeValue(state, ANY);
-    S read = restore(snapshot);
-    boolean isGeneric = state.getClass().getTypeParameters().length > 0;
-    boolean isJson = PayloadCodec.nameOf(snapshot).equals(snapshot.type());
-    if (!state.equals(read)
-        && (isGeneric && isJson || !codec.encodeValue(read, ANY).equals(snapshot))) {
+    Payload snapshot = states.encode(state);
+    if (!matches(state, snapshot)) {
       throw new IllegalArgumentException(
-          "the state changes when it is serialized and read again; wrap %s in a record that declares the types of its parts"
-              .formatted(state.getClass().getName()));
+          "a state of machine type '%s' changes when it is stored and read again; make %s a record of plain values"
+              .formatted(name, state.getClass().getName()));
     }
     return snapshot;
   }
@@ -131,11 +160,11 @@ record TypedLogic<E, S>(
   @Override
   @SuppressWarnings("unchecked")
   public S restore(Payload snapshot) {
-    return (S) codec.decodeValue(snapshot, ANY);
+    return (S) states.decode(snapshot);
   }
 
   @Override
   public boolean matches(S state, Payload snapshot) {
-    return codec.encodeValue(state, ANY).equals(snapshot) || state.equals(restore(snapshot));
+    return Values.same(state, restore(snapshot));
   }
 }

@@ -14,7 +14,6 @@ import io.tidemark.protocol.Parts;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.pcollections.ConsPStack;
@@ -115,14 +114,6 @@ class MachineTypeTest {
   }
 
   @Test
-  void a_state_that_would_come_back_changed_gets_no_snapshot() {
-    assertRejected(
-        "wrap org.pcollections.HashPMap in a record",
-        () -> restored(HashTreePMap.singleton("A1", SEAT)));
-    assertRejected("in a record", () -> restored(Map.of("visits", 1L)));
-  }
-
-  @Test
   void a_client_cannot_choose_the_class_or_the_serializer_of_a_command() {
     TypeLogic<Integer> logic = logicOf(SEATS);
 
@@ -136,7 +127,7 @@ class MachineTypeTest {
   void mistakes_in_a_type_are_named_with_their_remedy() {
     assertRejected(
         "no handler for the command Unknown; add it with onCommand", () -> replyTo(new Unknown()));
-    assertRejected("the same simple name", () -> SEATS.onEvent(Held.class, (held, event) -> held));
+    assertRejected("two handlers", () -> SEATS.onEvent(Held.class, (held, event) -> held));
     assertRejected(
         "seal it",
         () -> MachineType.<Runnable, Long>of("a", 0L).onEvent(Runnable.class, (sum, it) -> sum));

@@ -1,6 +1,5 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine.internal.PayloadCodec
 import java.nio.charset.StandardCharsets.UTF_8
 import java.time.Instant
 import org.junit.jupiter.api.Assertions.{assertEquals, assertSame, assertThrows, assertTrue}
@@ -29,7 +28,6 @@ object ScalaJsonTest {
   final case class Order(cups: Int, note: Option[String] = None, size: String = "large")
   final case class Loose(values: Map[String, Any])
   final case class Patterned(pattern: scala.util.matching.Regex)
-  case object GetSeats extends Query[Any, Map[Int, Status]]
 }
 
 class ScalaJsonTest {
@@ -74,14 +72,6 @@ class ScalaJsonTest {
 
   @Test def a_missing_field_gets_its_default(): Unit =
     assertEquals(Order(2), read[Order]("""{"cups":2,"newer":true}"""))
-
-  @Test def the_reply_of_a_machine_keeps_its_type_arguments(): Unit = {
-    val codec = new PayloadCodec(getClass.getClassLoader)
-    val declared = PayloadCodec.argumentOf(GetSeats.getClass, classOf[Query[_, _]])
-    val seats = Map(1 -> Free, 2 -> Held("ann", None))
-
-    assertEquals(seats, codec.decodeValue(codec.encodeValue(seats, declared), declared))
-  }
 
   @Test def a_type_that_json_cannot_restore_is_rejected(): Unit = {
     assertFails("Loose.values")(read[Loose]("""{"values":{}}"""))

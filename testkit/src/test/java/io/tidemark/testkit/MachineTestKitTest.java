@@ -146,11 +146,11 @@ class MachineTestKitTest {
   @Test
   void a_serializer_that_loses_a_field_of_the_state_is_found() {
     failureOf(
-        MachineType.<Added, Tagged>of("state", new Tagged(0, "red"))
+        MachineType.<Added, Tagged>of("state", new Tagged(0, null))
             .onCommand(
                 Add.class,
                 (state, add, effect) -> effect.persist(new Added(1)).thenReply(after -> List.of()))
-            .onEvent(Added.class, (state, it) -> new Tagged(state.number() + 1, state.tag())),
+            .onEvent(Added.class, (state, it) -> new Tagged(state.number() + 1, "red")),
         (before, after) -> true,
         "A snapshot has failed");
   }

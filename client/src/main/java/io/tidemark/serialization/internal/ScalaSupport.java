@@ -3,6 +3,7 @@ package io.tidemark.serialization.internal;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.type.TypeFactory;
+import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
 
@@ -20,4 +21,10 @@ public interface ScalaSupport {
    * @param erased as the class file has it, with {@code Object} for each of Scala's primitive types
    */
   JavaType argumentOf(Class<?> type, Class<?> generic, JavaType erased, TypeFactory types);
+
+  /** The same for a field. Both return the erased type if Scala knows no better one. */
+  JavaType typeOfField(Class<?> owner, String name, JavaType erased, TypeFactory types);
+
+  /** The concrete classes of a sealed type; for any other class, only itself. */
+  List<Class<?>> casesOf(Class<?> type);
 }

@@ -16,13 +16,19 @@ import com.fasterxml.jackson.module.scala.DefaultScalaModule
 import io.tidemark.serialization.internal.ScalaSupport
 import java.lang.reflect.{Executable, Modifier}
 import scala.jdk.CollectionConverters._
+import scala.util.Try
 
 /** Jackson's Scala module, and the rules without which it would return other values than it got. */
 final class ScalaJson extends ScalaSupport {
   override def addTo(mapper: ObjectMapper): Unit = mapper.registerModules(DefaultScalaModule, ScalaJson.Rules)
 
   override def argumentOf(owner: Class[_], generic: Class[_], erased: JavaType, types: TypeFactory): JavaType =
-    ScalaTypes.ofArgument(owner, generic, erased, types)
+    Try(ScalaTypes.ofArgument(owner, generic, erased, types)).getOrElse(erased)
+
+  override def typeOfField(owner: Class[_], name: String, erased: JavaType, types: TypeFactory): JavaType =
+    Try(ScalaTypes.ofMember(owner, name, erased, types)).getOrElse(erased)
+
+  override def casesOf(of: Class[_]): java.util.List[Class[_]] = ScalaTypes.casesOf(of).asJava
 }
 
 private object ScalaJson {

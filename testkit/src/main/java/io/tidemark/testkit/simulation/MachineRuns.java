@@ -13,7 +13,9 @@ import io.tidemark.machine.core.MachineRecords;
 import io.tidemark.machine.core.MachineReply;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.UnreadableException;
 import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.SessionRequest.Kind;
@@ -37,7 +39,6 @@ public final class MachineRuns<S> {
   private static final int COMMANDS = 30;
   private static final int MAX_RESULTS = 20_000;
 
-  private final CheckedCodec codec;
   private final TypeLogic<S> logic;
   private final Function<Random, ? extends Command<? super S, ?>> commands;
   private final BiPredicate<S, S> invariant;
@@ -53,10 +54,10 @@ public final class MachineRuns<S> {
       Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant,
       ActorSystem<?> system) {
-    this.codec =
+    PayloadCodec codec =
         system == null
-            ? new CheckedCodec(commands.getClass().getClassLoader())
-            : new CheckedCodec(system);
+            ? new PayloadCodec(commands.getClass().getClassLoader())
+            : new PayloadCodec(system);
     this.logic = MachineTypes.logicOf(type, codec);
     this.commands = commands;
     this.invariant = invariant;
@@ -66,7 +67,6 @@ public final class MachineRuns<S> {
    * @throws AssertionError when a check fails
    */
   public void run(VirtualTime time) {
-    codec.beginRun();
     if (results.size() > MAX_RESULTS) {
       results.clear();
     }
@@ -82,8 +82,7 @@ public final class MachineRuns<S> {
 
     Run(VirtualTime time) {
       this.time = time;
-      checks =
-          new HandlerChecks<>(time, logic, it -> codec.nameOf(it, it.type()), invariant, results);
+      checks = new HandlerChecks<>(time, logic, MachineRuns.this::nameOf, invariant, results);
       // Small sizes cause snapshots, also in chunks, after a few commands.
       MachineSettings settings =
           logic
@@ -121,9 +120,7 @@ public final class MachineRuns<S> {
               new MachineCall(ID, "", command),
               (reply, position) -> {
                 if (reply != null && reply.error() != ErrorCode.NONE) {
-                  time.fail(
-                      codec.nameOf(command, command.type()) + " has failed: " + reply.reason(),
-                      null);
+                  time.fail(nameOf(command) + " has failed: " + reply.reason(), null);
                 }
               });
     }
@@ -168,6 +165,14 @@ public final class MachineRuns<S> {
                 .formatted(found, Contents.of(replayed)),
             null);
       }
+    }
+  }
+
+  private String nameOf(Payload commandOrEvent) {
+    try {
+      return Contents.of(logic.decodeEvent(commandOrEvent));
+    } catch (UnreadableException noEvent) {
+      return Contents.of(logic.decodeCall(commandOrEvent));
     }
   }
 }

@@ -1,0 +1,108 @@
+package io.tidemark.machine.codec;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Parameter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * Creates an object from the values of its fields.
+ *
+ * @param fields in the order of these values
+ */
+record Creator(List<Field> fields, Call call) {
+  interface Call {
+    Object with(Object[] values) throws ReflectiveOperationException;
+  }
+
+  /** Returns null for a class without a constructor that fits. */
+  static Creator of(Class<?> type) {
+    for (Field field : type.getFields()) {
+      if (field.getName().equals("MODULE$") && field.trySetAccessible()) {
+        return new Creator(List.of(), values -> field.get(null));
+      }
+    }
+    List<Field> all = Types.fieldsOf(type);
+    if (type.isHidden()
+        || !all.stream().allMatch(it -> !it.isSynthetic() && it.trySetAccessible())) {
+      return null;
+    }
+    List<Class<?>> types = all.stream().<Class<?>>map(Field::getType).toList();
+    return Stream.of(type.getDeclaredConstructors())
+        .filter(Constructor::trySetAccessible)
+        .sorted(
+            Comparator.<Constructor<?>>comparingInt(it -> -it.getParameterCount())
+                .thenComparing(Constructor::toString))
+        .map(
+            it -> {
+              List<Field> named = type.isRecord() ? null : fieldsByName(it, all);
+              if (it.getParameterCount() == 0 && !type.isRecord()) {
+                return new Creator(all, values -> filled(it.newInstance(), all, values));
+              } else if (named != null) {
+                return new Creator(named, it::newInstance);
+              }
+              return List.of(it.getParameterTypes()).equals(types)
+                  ? new Creator(all, it::newInstance)
+                  : null;
+            })
+        .filter(Objects::nonNull)
+        .reduce((best, it) -> it.fields().size() > best.fields().size() ? it : best)
+        .orElse(null);
+  }
+
+  private static List<Field> fieldsByName(Constructor<?> constructor, List<Field> all) {
+    List<Field> found = new ArrayList<>();
+    for (Parameter parameter : constructor.getParameters()) {
+      String name = nameOf(parameter, parameter.getName());
+      all.stream()
+          .filter(
+              it ->
+                  it.getType() == parameter.getType()
+                      && (it.getName().equals(parameter.getName())
+                          || nameOf(it, it.getName()).equals(name)))
+          .reduce((inherited, own) -> own)
+          .ifPresent(found::add);
+    }
+    return found.size() == constructor.getParameterCount() ? found : null;
+  }
+
+  static String nameOf(AnnotatedElement element, String own) {
+    JsonProperty named = element.getAnnotation(JsonProperty.class);
+    return named == null || named.value().isEmpty() ? own : named.value();
+  }
+
+  private static Object filled(Object target, List<Field> fields, Object[] values)
+      throws IllegalAccessException {
+    for (int i = 0; i < values.length; i++) {
+      fields.get(i).set(target, values[i]);
+    }
+    return target;
+  }
+
+  /** Throws if the constructor rejects or changes a value. */
+  Object create(Class<?> type, Object[] values) {
+    Object created;
+    try {
+      created = call.with(values);
+    } catch (ReflectiveOperationException e) {
+      throw new Refusal(
+          "the constructor of %s fails: %s; let it accept stored values",
+          type.getSimpleName(), Objects.requireNonNullElse(e.getCause(), e));
+    }
+    for (int i = 0; i < values.length; i++) {
+      if (!Values.same(values[i], Types.get(fields.get(i), created))) {
+        throw Refusal.inField(
+            type,
+            fields.get(i).getName(),
+            "the constructor changes its value; move that step into a factory method");
+      }
+    }
+    return created;
+  }
+}

@@ -1,0 +1,207 @@
+package io.tidemark.machine.codec;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Function;
+
+/** A record, a case class or a plain class: an object with exactly the fields of one version. */
+final class ObjectFormat implements Format {
+  private static final int REMOVED = -1;
+
+  /**
+   * A field.
+   *
+   * @param index among today's fields, or {@link #REMOVED}
+   * @param fixed its value on the side that lacks it
+   */
+  private record Slot(String name, int index, Format format, Object fixed) {}
+
+  private final Class<?> type;
+  private final Creator creator;
+  private final List<Slot> stored = new ArrayList<>();
+  private final List<Slot> addedLater = new ArrayList<>();
+
+  /** The fields that are not stored, because the constructor computes them. */
+  private final List<Field> derived;
+
+  /**
+   * @param later the changes of its fields since that version, newest first
+   */
+  ObjectFormat(
+      JavaType declared, Creator creator, List<Change> later, Function<JavaType, Format> formats) {
+    this.type = declared.getRawClass();
+    this.creator = creator;
+    this.derived =
+        Types.fieldsOf(type).stream()
+            .filter(it -> !creator.fields().contains(it) && it.trySetAccessible())
+            .toList();
+    for (Field field : creator.fields()) {
+      try {
+        stored.add(
+            new Slot(
+                unused(Creator.nameOf(field, field.getName())),
+                stored.size(),
+                formats.apply(Types.typeOf(field, declared)),
+                null));
+      } catch (IllegalArgumentException e) {
+        throw Refusal.inField(type, field.getName(), e);
+      }
+    }
+    later.forEach(it -> undo(it, formats));
+  }
+
+  private void undo(Change change, Function<JavaType, Format> formats) {
+    if (change instanceof Change.RenamedField it) {
+      int at = existing(it.to());
+      Slot slot = stored.get(at);
+      stored.set(at, new Slot(unused(it.from()), slot.index(), slot.format(), slot.fixed()));
+    } else if (change instanceof Change.AddedField it) {
+      Slot slot = stored.remove(existing(it.name()));
+      if (slot.index() != REMOVED) {
+        requireFits(it.name(), creator.fields().get(slot.index()).getType(), it.value());
+        addedLater.add(new Slot(it.name(), slot.index(), slot.format(), it.value()));
+      }
+    } else {
+      Change.RemovedField it = (Change.RemovedField) change;
+      requireFits(it.name(), it.declared(), it.value());
+      Collection<?> elements = it.value() == null ? List.of() : Container.elementsOf(it.value());
+      if (it.declared().getTypeParameters().length > 0
+          && (elements == null || !elements.isEmpty())) {
+        throw Refusal.inField(
+            type, it.name(), "its type is generic, so give removeField an empty value or null");
+      }
+      stored.add(
+          new Slot(unused(it.name()), REMOVED, formats.apply(Types.of(it.declared())), it.value()));
+    }
+  }
+
+  private void requireFits(String name, Class<?> declared, Object value) {
+    if (value == null ? declared.isPrimitive() : !Types.boxed(declared).isInstance(value)) {
+      throw Refusal.inField(
+          type,
+          name,
+          "the migration's value %s is no %s".formatted(value, declared.getSimpleName()));
+    }
+  }
+
+  private int existing(String name) {
+    int at = find(name, 0);
+    if (at < 0) {
+      throw Refusal.inField(
+          type, name, "a migration names it, but the class does not have it in that version");
+    }
+    return at;
+  }
+
+  private String unused(String name) {
+    if (find(name, 0) >= 0) {
+      throw Refusal.inField(
+          type, name, "it would be stored twice; check the class and its migrations");
+    }
+    return name;
+  }
+
+  private int find(String name, int likely) {
+    for (int i = 0; i < stored.size(); i++) {
+      int at = (likely + i) % stored.size();
+      if (stored.get(at).name().equals(name)) {
+        return at;
+      }
+    }
+    return -1;
+  }
+
+  @Override
+  public void write(Object value, JsonGenerator out) throws IOException {
+    Object[] values = valuesOf(value);
+    for (Slot slot : addedLater) {
+      if (!Values.CLASSES.match(values[slot.index()], slot.fixed())) {
+        throw new NeedsNewerVersion();
+      }
+    }
+    out.writeStartObject();
+    for (Slot slot : stored) {
+      out.writeFieldName(slot.name());
+      try {
+        slot.format()
+            .writeNullable(slot.index() == REMOVED ? slot.fixed() : values[slot.index()], out);
+      } catch (IllegalArgumentException | IOException e) {
+        throw Refusal.inField(type, slot.name(), e);
+      }
+    }
+    out.writeEndObject();
+  }
+
+  /** No declaration proves that a constructor keeps its arguments, so this tries it. */
+  private Object[] valuesOf(Object value) {
+    if (Types.classOf(value) != type) {
+      throw new Refusal(
+          "a %s would come back as a %s; declare a sealed type",
+          value.getClass().getName(), type.getSimpleName());
+    }
+    Object[] values = new Object[creator.fields().size()];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = Types.get(creator.fields().get(i), value);
+    }
+    Object copy = creator.create(type, values);
+    for (Field field : derived) {
+      if (!Values.same(Types.get(field, value), Types.get(field, copy))) {
+        throw Refusal.inField(
+            type,
+            field.getName(),
+            "the constructor does not restore it; make it a parameter, or transient");
+      }
+    }
+    return values;
+  }
+
+  @Override
+  public Object read(JsonParser in) throws IOException {
+    Format.expect(JsonToken.START_OBJECT, in, type);
+    Object[] values = new Object[creator.fields().size()];
+    boolean[] seen = new boolean[stored.size()];
+    for (int i = 0; in.nextToken() == JsonToken.FIELD_NAME; i++) {
+      int at = find(in.currentName(), i);
+      if (at < 0 || seen[at]) {
+        throw Refusal.inField(
+            type,
+            in.currentName(),
+            "this code does not know it; run the release that wrote it, or declare Migration.renameField or removeField");
+      }
+      seen[at] = true;
+      in.nextToken();
+      readInto(values, stored.get(at), in);
+    }
+    for (int i = 0; i < seen.length; i++) {
+      if (!seen[i]) {
+        throw Refusal.inField(
+            type, stored.get(i).name(), "it was not stored; declare Migration.addField");
+      }
+    }
+    for (Slot slot : addedLater) {
+      values[slot.index()] = slot.fixed();
+    }
+    return creator.create(type, values);
+  }
+
+  private void readInto(Object[] values, Slot slot, JsonParser in) {
+    try {
+      if (slot.index() == REMOVED) {
+        in.skipChildren();
+      } else if (creator.fields().get(slot.index()).getType().isPrimitive()) {
+        values[slot.index()] = slot.format().read(in);
+      } else {
+        values[slot.index()] = slot.format().readNullable(in);
+      }
+    } catch (RuntimeException | IOException e) {
+      throw Refusal.inField(type, slot.name(), e);
+    }
+  }
+}

@@ -1,0 +1,315 @@
+package io.tidemark.machine.codec;
+
+import akka.Done;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.UnreadableException;
+import io.tidemark.protocol.Parts;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Writes and reads one kind of a machine's values, such as its events. Thread-safe.
+ *
+ * <p>It writes each value in the oldest version that holds it without loss. So an older release
+ * reads all values that do not use what it lacks, and no writer needs to know its readers.
+ *
+ * <p>A payload's type is the name of the class, which is empty if the declared type implies it.
+ * From version 2, '@' and the version follow. For one of Akka's serializers, '#' and a label
+ * follow.
+ */
+public final class ValueCodec {
+  private static final Payload NULL = new Payload("-", Parts.NONE);
+
+  /** The usual reply. No class has this name. */
+  private static final Payload DONE = new Payload("+", Parts.NONE);
+
+  /** All that was written must be readable, and the keys of maps are the application's data. */
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
+
+  /**
+   * @param implied the format of a value without a name; null if each value has one
+   */
+  private record Version(String suffix, Formats formats, Cases cases, Format implied) {}
+
+  /** Creates the codecs of one type. Each method refuses declarations that cannot be stored. */
+  public static final class Factory {
+    private final String owner;
+    private final Changes changes;
+    private final AkkaBindings bindings;
+    private final Map<Integer, Formats> ofCallers = new TreeMap<>();
+    private final Map<Integer, Formats> ofNodes = new TreeMap<>();
+
+    /**
+     * @param owner for errors, such as "machine type 'show'"
+     */
+    public Factory(String owner, Changes changes, AkkaBindings bindings) {
+      this.owner = owner;
+      this.changes = changes;
+      this.bindings = bindings;
+      add(1);
+      changes.all().forEach(it -> add(it.version()));
+      try {
+        changes.all().forEach(this::check);
+      } catch (Refusal e) {
+        throw new Refusal("%s has a wrong migration: %s", owner, e.getMessage());
+      }
+    }
+
+    private void add(int version) {
+      ofCallers.put(
+          version, new Formats(changes.after(version), Cases.Others.STANDARD, bindings.loader()));
+      ofNodes.put(
+          version, new Formats(changes.after(version), Cases.Others.ALL, bindings.loader()));
+    }
+
+    /** A change must never be ignored. */
+    private void check(Change change) {
+      Class<?> type = change.type();
+      if (!changes.ofContent(type).contains(change)) {
+        return;
+      }
+      if (bindings.of(type) != null || Types.isOfLibrary(type)) {
+        throw new Refusal(
+            "%s has a serializer of its own; migrate it there, or convert the class around it",
+            type.getName());
+      }
+      if (changes.ofFields(type).contains(change)
+          && !type.isEnum()
+          && !(ofNodes.get(changes.version()).ofCase(Types.of(type)) instanceof ObjectFormat)) {
+        throw new Refusal("%s is not stored by its fields; use convert", type.getName());
+      }
+      ofNodes.values().forEach(it -> it.of(Types.of(type)));
+    }
+
+    /** Commands or queries. Their bytes can name only declared and standard classes. */
+    public ValueCodec calls(Collection<Class<?>> classes) {
+      return create("a command or query", true, Types.of(Object.class), classes, Cases.Others.NONE);
+    }
+
+    public ValueCodec events(Collection<Class<?>> classes) {
+      return create("an event", false, Types.of(Object.class), classes, Cases.Others.NONE);
+    }
+
+    public ValueCodec states(Object empty) {
+      return create(
+          "a state",
+          false,
+          Types.of(Object.class),
+          Types.familyOf(Types.classOf(empty))
+              .filter(it -> Containers.within(it).isEmpty())
+              .toList(),
+          Cases.Others.ALL);
+    }
+
+    public ValueCodec replies(Class<?> call, JavaType declared) {
+      return declared("the reply to " + call.getSimpleName(), false, declared, Cases.Others.ALL);
+    }
+
+    /** Values that callers write for each other. */
+    public ValueCodec values(Class<?> type) {
+      if (Types.isAbstract(type)) {
+        ofCallers.get(1).of(Types.of(type));
+      }
+      return declared("a value", true, Types.of(Types.boxed(type)), Cases.Others.STANDARD);
+    }
+
+    private ValueCodec declared(
+        String what, boolean isOfCallers, JavaType type, Cases.Others others) {
+      List<Class<?>> cases =
+          isImplied(type.getRawClass())
+              ? List.of()
+              : Types.casesOf(type.getRawClass()).stream()
+                  .filter(it -> !Types.isAbstract(it) && !Types.isVague(it))
+                  .toList();
+      return create(what, isOfCallers, type, cases, others);
+    }
+
+    /** The application's classes have their names, so that one is never read as another. */
+    private static boolean isImplied(Class<?> type) {
+      return Scalar.ALL.containsKey(type)
+          || !Types.isVague(type) && !Containers.within(type).isEmpty();
+    }
+
+    private ValueCodec create(
+        String what,
+        boolean isOfCallers,
+        JavaType declared,
+        Collection<Class<?>> classes,
+        Cases.Others others) {
+      List<Version> versions = new ArrayList<>();
+      try {
+        (isOfCallers ? ofCallers : ofNodes)
+            .forEach(
+                (number, formats) -> {
+                  Cases cases = formats.cases(declared, others);
+                  for (Class<?> each : classes) {
+                    JavaType type = cases.declare(each).type();
+                    if (bindings.of(each) == null) {
+                      formats.ofCase(type);
+                    }
+                  }
+                  versions.add(
+                      new Version(
+                          number == 1 ? "" : "@" + number,
+                          formats,
+                          cases,
+                          isImplied(declared.getRawClass()) ? formats.of(declared) : null));
+                });
+      } catch (Refusal e) {
+        throw new Refusal("%s cannot store %s: %s", owner, what, e.getMessage());
+      }
+      return new ValueCodec(this, what, isOfCallers, versions);
+    }
+  }
+
+  private final Factory type;
+  private final String what;
+  private final boolean isOfCallers;
+
+  /** Oldest first. */
+  private final List<Version> versions;
+
+  private ValueCodec(Factory type, String what, boolean isOfCallers, List<Version> versions) {
+    this.type = type;
+    this.what = what;
+    this.isOfCallers = isOfCallers;
+    this.versions = versions;
+  }
+
+  /**
+   * @throws IllegalArgumentException if the value would not come back as it is
+   */
+  public Payload encode(Object value) {
+    if (value == null || value instanceof Done) {
+      return value == null ? NULL : DONE;
+    }
+    for (Version version : versions) {
+      try {
+        return encode(value, version);
+      } catch (NeedsNewerVersion e) {
+        // The newest version has no later changes, so it never throws this.
+      } catch (IOException | RuntimeException e) {
+        throw new IllegalArgumentException(
+            "%s cannot store %s: %s".formatted(type.owner, what, Refusal.reasonOf(e)), e);
+      }
+    }
+    throw new IllegalStateException("no version holds " + value.getClass());
+  }
+
+  private Payload encode(Object value, Version version) throws IOException {
+    if (version.implied() != null) {
+      return json(version.suffix(), value, version.implied());
+    }
+    Class<?> own = Types.classOf(value);
+    Cases.Case found = version.cases().of(own);
+    String name = found.name().concat(version.suffix());
+    if (type.bindings.of(own) == null) {
+      return json(name, value, version.formats().ofCase(found.type()));
+    }
+    Payload bound = type.bindings.write(name + '#', value, own);
+    if (isOfCallers) {
+      // A timer must not store a command that its reader would refuse.
+      type.bindings.checkCaller(bound.type().substring(name.length() + 1), own, type.changes);
+    }
+    return bound;
+  }
+
+  private static Payload json(String name, Object value, Format format) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
+    try (JsonGenerator out = JSON.createGenerator(bytes)) {
+      format.write(value, out);
+    }
+    return new Payload(name, ByteBuffer.wrap(bytes.toByteArray()));
+  }
+
+  /**
+   * @throws UnreadableException unless this code understands all of it
+   */
+  public Object decode(Payload payload) {
+    if (payload.equals(DONE) || payload.equals(NULL)) {
+      return payload.equals(DONE) ? Done.done() : null;
+    }
+    try {
+      return decode(payload.type(), Scalar.bytesOf(payload.bytes()));
+    } catch (IOException | RuntimeException e) {
+      throw new UnreadableException(
+          "%s cannot read %s%s: %s"
+              .formatted(
+                  type.owner,
+                  what,
+                  payload.type().isEmpty() ? "" : " (%.100s)".formatted(payload.type()),
+                  Refusal.reasonOf(e)));
+    }
+  }
+
+  private Object decode(String all, byte[] bytes) throws IOException {
+    int mark = all.indexOf('#');
+    String versioned = mark < 0 ? all : all.substring(0, mark);
+    int at = versioned.indexOf('@');
+    String name = at < 0 ? versioned : versioned.substring(0, at);
+    Version version = at < 0 ? versions.get(0) : versionOf(versioned.substring(at), bytes);
+    if (mark >= 0) {
+      Class<?> bound = version.cases().named(name).type().getRawClass();
+      if (isOfCallers) {
+        type.bindings.checkCaller(all.substring(mark + 1), bound, type.changes);
+      }
+      return type.bindings.read(all.substring(mark + 1), bytes, bound);
+    }
+    Format format =
+        name.isEmpty() && version.implied() != null
+            ? version.implied()
+            : version.formats().ofCase(version.cases().named(name).type());
+    try (JsonParser in = JSON.createParser(bytes)) {
+      Object value = in.nextToken() == null ? null : format.read(in);
+      if (value == null || in.nextToken() != null) {
+        throw new Refusal("the bytes are not one value of JSON");
+      }
+      return value;
+    }
+  }
+
+  private Version versionOf(String suffix, byte[] bytes) throws IOException {
+    for (Version version : versions) {
+      if (version.suffix().equals(suffix)) {
+        return version;
+      }
+    }
+    throw new Refusal(
+        "this code has no migration to version %.10s, which has the fields %.300s; run the release that wrote it",
+        suffix.substring(1), fieldsOf(bytes));
+  }
+
+  private static List<String> fieldsOf(byte[] json) throws IOException {
+    List<String> names = new ArrayList<>();
+    try (JsonParser in = JSON.createParser(json)) {
+      in.nextToken();
+      while (in.nextToken() == JsonToken.FIELD_NAME) {
+        names.add(in.currentName());
+        in.nextToken();
+        in.skipChildren();
+      }
+    }
+    return names;
+  }
+}

@@ -1,0 +1,188 @@
+package io.tidemark.machine;
+
+import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertUnreadable;
+import static io.tidemark.machine.Release.payload;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.serialization.JSerializer;
+import akka.serialization.SerializerWithStringManifest;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.serialization.internal.JsonMappers;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** Classes with a binding to serializers that are as lenient as usual ones. */
+class BoundClassesTest {
+  private static final ObjectMapper JSON = JsonMappers.create();
+  private static final AtomicBoolean REPORTED = new AtomicBoolean();
+
+  interface ByClass {}
+
+  interface ByText {}
+
+  record Find(String text) implements ByClass, Query<Object, Long> {}
+
+  record Search(String text) implements ByText, Query<Object, Long> {}
+
+  record Report(String text) {
+    Report {
+      REPORTED.set(true);
+    }
+  }
+
+  record Meeting(ZonedDateTime at, Set<String> guests) implements ByClass {}
+
+  interface One {
+    record Account(int balance) implements ByClass {}
+  }
+
+  interface Wider {
+    record Account(long balance) implements ByClass {}
+  }
+
+  interface Two {
+    record Account(int balance, long points) implements ByClass {}
+  }
+
+  public static final class ClassManifests extends JSerializer {
+    @Override
+    public int identifier() {
+      return 7_001;
+    }
+
+    @Override
+    public boolean includeManifest() {
+      return true;
+    }
+
+    @Override
+    public byte[] toBinary(Object value) {
+      return JSON.valueToTree(value).toString().getBytes(UTF_8);
+    }
+
+    @Override
+    public Object fromBinaryJava(byte[] bytes, Class<?> type) {
+      try {
+        return JSON.readValue(bytes, type);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  public static final class TextManifests extends SerializerWithStringManifest {
+    @Override
+    public int identifier() {
+      return 7_002;
+    }
+
+    @Override
+    public String manifest(Object value) {
+      return value.getClass().getName() + "#2";
+    }
+
+    @Override
+    public byte[] toBinary(Object value) {
+      return new ClassManifests().toBinary(value);
+    }
+
+    @Override
+    public Object fromBinary(byte[] bytes, String manifest) {
+      return new ClassManifests()
+          .fromBinaryJava(
+              bytes,
+              JSON.getTypeFactory().constructFromCanonical(manifest.split("#")[0]).getRawClass());
+    }
+  }
+
+  private static final ActorSystem<Void> SYSTEM =
+      ActorSystem.create(
+          Behaviors.empty(),
+          "bound",
+          ConfigFactory.parseString(
+              """
+      akka.actor.serializers { classes = "%s", texts = "%s" }
+      akka.actor.serialization-bindings { "%s" = classes, "%s" = texts }
+      """
+                  .formatted(
+                      ClassManifests.class.getName(),
+                      TextManifests.class.getName(),
+                      ByClass.class.getName(),
+                      ByText.class.getName())));
+
+  @AfterAll
+  static void stop() {
+    SYSTEM.terminate();
+  }
+
+  private static TypeLogic<Object> logic(Object empty) {
+    return MachineType.of("bound", empty)
+        .onQuery(Find.class, (state, it) -> 1L)
+        .onQuery(Search.class, (state, it) -> 2L)
+        .logic(new PayloadCodec(SYSTEM));
+  }
+
+  @Test
+  void a_caller_cannot_choose_the_class_by_a_manifest() {
+    String forged = "::" + Report.class.getName() + "#2";
+
+    for (String type : List.of("Find#7001", "Search#7002", "Find#7002")) {
+      assertUnreadable(() -> logic(0L).query(0L, payload(type + forged, "{\"text\":\"a\"}")));
+    }
+    assertFalse(REPORTED.get());
+    assertEquals(new Search("a"), logic(0L).decodeCall(logic(0L).encodeCall(new Search("a"))));
+  }
+
+  @Test
+  void a_lost_zone_or_order_is_refused() {
+    TypeLogic<Object> logic = logic(new Meeting(null, Set.of("a", "b")));
+
+    assertRefused(
+        () -> logic.snapshot(new Meeting(Instant.EPOCH.atZone(ZoneId.of("Asia/Tokyo")), null)),
+        "changes Meeting");
+    assertRefused(
+        () ->
+            logic.snapshot(
+                new Meeting(
+                    null, Collections.unmodifiableSet(new LinkedHashSet<>(List.of("b", "a"))))),
+        "changes Meeting");
+  }
+
+  @Test
+  void a_field_that_the_serializer_ignores_or_invents_is_refused() {
+    TypeLogic<Object> one = logic(new One.Account(0));
+    TypeLogic<Object> two = logic(new Two.Account(0, 0));
+    Payload old = one.snapshot(new One.Account(5));
+
+    assertUnreadable(
+        () -> one.restore(two.snapshot(new Two.Account(5, 500))), "balance", "manifest");
+    assertUnreadable(() -> two.restore(old), "points");
+    assertEquals(new Wider.Account(5), logic(new Wider.Account(0)).restore(old));
+  }
+
+  @Test
+  void a_serializer_with_a_new_manifest_migrates_by_itself() {
+    assertEquals(
+        new Search(null),
+        logic(0L).decodeCall(payload("Search#7002:other:" + Search.class.getName(), "{}")));
+  }
+}

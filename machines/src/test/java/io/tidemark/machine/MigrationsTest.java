@@ -1,0 +1,167 @@
+package io.tidemark.machine;
+
+import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertUnreadable;
+import static io.tidemark.machine.Release.payload;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.machine.core.Payload;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Two releases read each other's values exactly, or not at all. */
+class MigrationsTest {
+  enum Tier {
+    BASIC,
+    GOLD
+  }
+
+  record Line(int count, Tier tier) {}
+
+  record Cart(Set<Line> lines, float weight) {}
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+      Cart   | [{"count":1,"tier":"GOLD","note":""}] | 1.0 | 'note' of Line   | removeField
+      Cart   | [{"tier":"GOLD"}]                     | 1.0 | 'count' of Line  | addField
+      Cart   | [{"count":1.5,"tier":"GOLD"}]         | 1.0 | 'count' of Line  | convert
+      Cart   | [{"count":"1","tier":"GOLD"}]         | 1.0 | 'count' of Line  | convert
+      Cart   | [{"count":null,"tier":"GOLD"}]        | 1.0 | 'count' of Line  | convert
+      Cart   | [{"count":4294967297,"tier":"GOLD"}]  | 1.0 | 'count' of Line  | convert
+      Cart   | [{"count":1,"tier":"IRON"}]           | 1.0 | constant 'IRON'  | renameField
+      Cart   | [{"count":1,"tier":1}]                | 1.0 | 'tier' of Line   | convert
+      Cart   | [null,null]                           | 1.0 | 'lines' of Cart  | convert
+      Cart   | []                          | 0.123456789012 | 'weight' of Cart | convert
+      Basket | []                                    | 1.0 | 'Basket'         | renameClass
+      Cart@2 | []                                    | 1.0 | [lines, weight]  | run the release
+      """)
+  void an_undeclared_change_is_refused_with_its_place_and_its_remedy(
+      String type, String lines, String weight, String place, String remedy) {
+    Payload stored = payload(type, "{\"lines\":%s,\"weight\":%s}".formatted(lines, weight));
+
+    assertUnreadable(
+        () -> Release.withState(new Cart(Set.of(), 0)).read(stored), "type 'test'", place, remedy);
+  }
+
+  interface One {
+    enum Tier {
+      FREE,
+      GOLD
+    }
+
+    sealed interface Entry {}
+
+    record Paid(long amount, Map<String, Long> notes) implements Entry {}
+
+    record Account(Map<Tier, Entry> last) {}
+  }
+
+  interface Three {
+    sealed interface Entry {}
+
+    record Booked(long cents, long bonus) implements Entry {}
+
+    record Wallet(Map<Tier, Entry> last) {}
+
+    Migration[] MIGRATIONS = {
+      Migration.toVersion(2)
+          .renameField(Booked.class, "amount", "sum")
+          .addField(Booked.class, "points", 0L)
+          .renameClass("Paid", Booked.class),
+      Migration.toVersion(3)
+          .renameField(Booked.class, "sum", "cents")
+          .renameField(Booked.class, "points", "bonus")
+          .removeField(Booked.class, "notes", Map.class, Map.of())
+          .renameField(Tier.class, "FREE", "BASIC")
+          .renameClass("com.shop.Bank$Account", Wallet.class)
+    };
+  }
+
+  private static One.Account account(Map<String, Long> notes) {
+    return new One.Account(Map.of(One.Tier.FREE, new One.Paid(500, notes)));
+  }
+
+  private static Three.Wallet wallet(long bonus) {
+    return new Three.Wallet(Map.of(Tier.BASIC, new Three.Booked(500, bonus)));
+  }
+
+  @Test
+  void nested_changes_work_in_both_directions_until_a_new_field_is_used() {
+    Release<Object> one = Release.withState(account(Map.of()));
+    Release<Object> three = Release.withState(wallet(0), Three.MIGRATIONS);
+
+    assertEquals(wallet(0), three.read(one.write(account(Map.of("a", 1L)))));
+    assertEquals(account(Map.of()), one.read(three.write(wallet(0))));
+    assertEquals(wallet(7), three.read(three.write(wallet(7))));
+    assertUnreadable(() -> one.read(three.write(wallet(7))), "Account@2");
+    assertEquals(3, three.logic().settings().version());
+  }
+
+  @Test
+  void the_values_of_a_map_migrate_in_the_same_way() {
+    StrictJson<One.Account> one = StrictJson.of(One.Account.class);
+    StrictJson<Three.Wallet> three = StrictJson.of(Three.Wallet.class, Three.MIGRATIONS);
+
+    assertEquals(wallet(0), three.deserialize("t", one.serialize("t", account(Map.of()))));
+    assertEquals(account(Map.of()), one.deserialize("t", three.serialize("t", wallet(0))));
+    assertUnreadable(() -> one.deserialize("t", three.serialize("t", wallet(7))));
+  }
+
+  record Sum(long value) {}
+
+  @Test
+  void conversions_follow_each_other_and_never_round() {
+    Release<Object> euros = Release.withState(0L);
+    Release<Object> cents =
+        Release.withState(
+            new Sum(0),
+            Migration.toVersion(2)
+                .renameClass("Long", Sum.class)
+                .convert(Long.class, Sum.class, Sum::new, Sum::value),
+            Migration.toVersion(3)
+                .convert(
+                    Sum.class,
+                    Sum.class,
+                    it -> new Sum(it.value() * 100),
+                    it -> new Sum(it.value() / 100)));
+
+    assertEquals(new Sum(500), cents.read(euros.write(5L)));
+    assertEquals(5L, euros.read(cents.write(new Sum(500))));
+    assertEquals("Sum@3 {\"value\":550}", Release.text(cents.write(new Sum(550))));
+  }
+
+  @Test
+  void an_undeclared_class_can_move() {
+    Release<Object> one = Release.withState(List.of());
+    Release<Object> two =
+        Release.withState(
+            List.of(), Migration.toVersion(2).renameClass(One.Tier.class.getName(), Tier.class));
+
+    assertEquals(List.of(Tier.GOLD), two.read(one.write(List.of(One.Tier.GOLD))));
+    assertEquals(List.of(One.Tier.GOLD), one.read(two.write(List.of(Tier.GOLD))));
+  }
+
+  @Test
+  void a_migration_that_does_not_fit_is_refused_at_the_start() {
+    Migration two = Migration.toVersion(2);
+    Migration three = Migration.toVersion(3).renameField(Sum.class, "a", "value");
+
+    assertRefused(
+        () -> Release.withState(0L, two.addField(Sum.class, "typo", 0L)), "'typo' of Sum");
+    assertRefused(() -> Release.withState(0L, two.addField(Sum.class, "value", 0)), "is no long");
+    assertRefused(
+        () -> Release.withState(0L, two.removeField(Sum.class, "value", long.class, 0L)), "twice");
+    assertRefused(() -> Release.withState(0L, two.renameField(Tier.class, "A", "B")), "constants");
+    assertRefused(
+        () -> Release.withState(0L, three, two.renameClass("A", Sum.class)), "oldest first");
+    assertRefused(() -> MachineType.of("a", 0L).withMigration(three).withVersion(2), "from 3");
+  }
+}

@@ -1,0 +1,228 @@
+package io.tidemark.machine;
+
+import static io.tidemark.machine.Release.assertRefused;
+import static io.tidemark.machine.Release.assertUnreadable;
+import static io.tidemark.machine.Release.payload;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import akka.Done;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.tidemark.machine.codec.Values;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.internal.TypeLogic;
+import java.math.BigDecimal;
+import java.time.ZonedDateTime;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.MapPSet;
+import org.pcollections.OrderedPMap;
+import org.pcollections.OrderedPSet;
+import org.pcollections.PMap;
+import org.pcollections.PSet;
+import org.pcollections.PSortedSet;
+import org.pcollections.TreePSet;
+
+/** A value comes back as it was, or is refused. {@code RandomValuesTest} tries random types. */
+class ValuesTest {
+  sealed interface Payment {}
+
+  record Card(String number) implements Payment {
+    public String getNumber() {
+      return "****";
+    }
+  }
+
+  enum Cash implements Payment {
+    COINS {},
+    NOTES
+  }
+
+  record Seat(int row, int number) {}
+
+  record Order(
+      ZonedDateTime at,
+      List<Payment> payments,
+      Map<Seat, BigDecimal> prices,
+      PSortedSet<Integer> bids,
+      PSet<String> waiting,
+      PMap<String, Object> loose,
+      Optional<Order> next) {
+    public List<Payment> getLines() {
+      return payments;
+    }
+  }
+
+  record Holder(Object value) implements Command<Object, Done> {}
+
+  @SuppressWarnings("unchecked")
+  private static <T> T restored(T value) {
+    return (T) Release.withState(value).read(Release.withState(value).write(value));
+  }
+
+  @Test
+  void ordinary_java_comes_back_with_its_orders_and_has_a_fixed_format() {
+    Order order =
+        new Order(
+            ZonedDateTime.parse("2030-01-01T00:30+01:00[Europe/Berlin]"),
+            List.of(new Card("1"), Cash.COINS),
+            Map.of(new Seat(1, 2), new BigDecimal("1.10")),
+            TreePSet.from(Comparator.<Integer>reverseOrder(), List.of(10, 90)),
+            OrderedPSet.from(List.of("c", "b")),
+            HashTreePMap.singleton("n", 50L),
+            Optional.empty());
+
+    Order read = restored(order);
+
+    assertEquals(order, read);
+    assertEquals(List.of(90, 50, 10), List.copyOf(read.bids().plus(50)));
+    assertEquals(List.of("c", "b", "a"), List.copyOf(read.waiting().plus("a")));
+    assertEquals(
+        """
+        Order {"at":"2030-01-01T00:30+01:00[Europe/Berlin]",\
+        "payments":[{"Card":{"number":"1"}},{"Cash":"COINS"}],\
+        "prices":[[{"row":1,"number":2},1.10]],"bids":{"@TreePSet reverse":[90,10]},\
+        "waiting":{"@OrderedPSet":["c","b"]},"loose":{"n":{"Long":50}},"next":[]}""",
+        Release.text(Release.withState(order).write(order)));
+  }
+
+  sealed interface Result<T> {}
+
+  record Ok<T>(T value) implements Result<T> {}
+
+  record Failed<T>() implements Result<T> {}
+
+  record Full() implements Result<Long> {}
+
+  record Results(Result<Seat> seat, Result<Long> count) {}
+
+  @Test
+  void generic_and_sealed_states_come_back() {
+    for (Object state :
+        List.of(
+            HashTreePMap.singleton("A1", new Seat(1, 1)),
+            Map.of("visits", 1L),
+            Optional.of(Cash.COINS),
+            new Results(new Ok<>(new Seat(1, 1)), new Full()))) {
+      assertEquals(state, restored(state));
+    }
+    assertEquals("Card", Release.withState(Cash.COINS).write(new Card("1")).type());
+  }
+
+  static class Plain {
+    private final long number;
+
+    Plain(long other) {
+      number = other;
+    }
+  }
+
+  static final class Sub extends Plain {
+    private String note;
+
+    Sub() {
+      super(0);
+    }
+  }
+
+  record HasPlain(Plain plain) {}
+
+  record Cents(long value) {
+    Cents {
+      value *= 100;
+    }
+  }
+
+  record Id(@JsonValue String text) {}
+
+  record Hidden(long shown, @JsonIgnore String secret) {}
+
+  interface Open {}
+
+  record Shapes(List<Open> all) implements Command<Object, Done> {}
+
+  @Test
+  void plain_and_annotated_classes_come_back() {
+    Sub sub = new Sub();
+    sub.note = "a";
+
+    assertEquals(7, restored(new Plain(7)).number);
+    assertEquals("a", restored(sub).note);
+    assertEquals(
+        List.of(new Id("a"), new Hidden(1, null)),
+        restored(List.of(new Id("a"), new Hidden(1, null))));
+    assertUnreadable(
+        () ->
+            Release.withState(new Hidden(1, null))
+                .read(payload("Hidden", "{\"shown\":1,\"more\":2}")),
+        "more");
+  }
+
+  @Test
+  void a_value_that_would_come_back_changed_is_refused() {
+    Release<Object> any = Release.withState(0L);
+
+    assertRefused(
+        () -> any.write(new Holder(new TreeSet<>(Comparator.comparing(Seat::row)))),
+        "'value' of Holder",
+        "comparator");
+    assertRefused(() -> any.write(new HasPlain(new Sub())), "would come back as a Plain");
+    assertRefused(
+        () -> any.write(Collections.unmodifiableMap(new TreeMap<>(String.CASE_INSENSITIVE_ORDER))),
+        "cannot be created");
+    assertRefused(() -> any.write(new Cents(1)), "the constructor changes");
+    assertRefused(() -> any.write(new Hidden(1, "lost")), "changes Hidden");
+    assertRefused(() -> any.write(new PriorityQueue<>(List.of(1))), "PriorityQueue");
+    assertRefused(() -> any.write(new HashMap<String, Long>() {}), "cannot be created");
+    assertRefused(
+        () -> any.write(MapPSet.from(OrderedPMap.<Integer, Object>empty()).plus(2).plus(1)),
+        "MapPSet");
+  }
+
+  @Test
+  void a_declared_type_that_cannot_be_stored_is_refused_at_the_start() {
+    assertRefused(
+        () ->
+            Release.of(
+                MachineType.of("shop", 0L)
+                    .onCommand(Shapes.class, (state, it, effect) -> effect.reply(Done.done()))),
+        "'shop'",
+        "'all' of Shapes",
+        "seal it");
+  }
+
+  @Test
+  void a_caller_cannot_name_a_class_in_a_field_of_type_object() {
+    TypeLogic<Long> logic =
+        Release.of(
+                MachineType.of("shop", 0L)
+                    .onCommand(Holder.class, (state, it, effect) -> effect.reply(Done.done())))
+            .logic();
+    Holder holder = new Holder(new Seat(1, 1));
+    Payload forged = Release.withState(holder).write(holder);
+
+    assertRefused(() -> logic.encodeCall(holder), "does not declare");
+    assertUnreadable(() -> logic.decodeCall(forged), "Seat");
+  }
+
+  @Test
+  void states_differ_by_an_order_only_if_they_keep_one() {
+    assertFalse(Values.same(OrderedPSet.from(List.of(1, 2)), OrderedPSet.from(List.of(2, 1))));
+    assertTrue(
+        Values.same(
+            HashTreePSet.from(List.of("Aa", "BB")), HashTreePSet.from(List.of("BB", "Aa"))));
+    assertFalse(Values.same(Map.of("Aa", 1, "BB", 2), Map.of("Aa", 2, "BB", 1)));
+  }
+}
