@@ -5,10 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import akka.Done;
 import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
+import io.tidemark.machine.MachineRef;
+import io.tidemark.machine.ParkedTimers;
+import io.tidemark.recipes.JobMachine.Look;
+import io.tidemark.recipes.JobMachine.Plan;
+import io.tidemark.recipes.JobMachine.Seen;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -20,19 +24,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a job on one node at a time, by a schedule. At each due time, all nodes queue for a lock.
- * The first one runs the job and records that in a map; the others find that record.
+ * The first one runs the job and records that in a machine; the others find that record.
  *
- * <p>A run that fails is logged, and not repeated. A run is repeated if its node dies or loses the
- * lock before it has recorded the run. After a long run or an outage, one run makes up for all
- * missed ones. The nodes' wall clocks decide when a run is due.
+ * <p>A run that fails is repeated after a second, then less often, and at least once a minute.
+ * Meanwhile it shows as the {@linkplain ParkedTimers parked timer} {@code run} of the type {@code
+ * tidemark.jobs}; discard that to skip the run. A run is also repeated if its node dies or loses
+ * the lock before it has recorded the run. After a long run or an outage, one run makes up for all
+ * missed ones. The time that most nodes agree on decides when a run is due.
  */
 public final class ScheduledJob {
   private static final Logger LOG = LoggerFactory.getLogger(ScheduledJob.class);
-  private static final String MAP = "tidemark.jobs";
+
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
-  /** The wall clock may be set while the job waits. */
+  /** The time or the schedule may change while the job waits. */
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   /**
@@ -49,15 +55,15 @@ public final class ScheduledJob {
   private final Function<Run, CompletionStage<?>> job;
   private final Executor executor;
 
-  /** By job: the time in ms since the epoch up to which all runs are done. */
-  private final ReplicatedMap<Long> doneUntil;
+  private final MachineRef<Plan> machine;
+  private final ParkedTimers parked;
 
   private volatile Cancellable atShutdown = Cancellable.alreadyCancelled();
 
   /** The claim of a round whose run has not begun. Either that run or {@link #stop} takes it. */
   private final AtomicReference<@Nullable FencedLock> queued = new AtomicReference<>();
 
-  private volatile boolean hasWarnedOfClock;
+  private volatile boolean hasAppliedSchedule;
   private volatile boolean stopped;
   private volatile CompletionStage<?> round = completedFuture(Done.done());
 
@@ -68,12 +74,14 @@ public final class ScheduledJob {
     this.schedule = Objects.requireNonNull(schedule, "schedule");
     this.job = Objects.requireNonNull(job, "job");
     this.executor = locks.system.executionContext();
-    this.doneUntil = ReplicatedMap.of(locks.machines, MAP, Long.class);
+    this.machine = locks.machines.init(JobMachine.TYPE).refFor(name);
+    this.parked = locks.machines.parkedTimers(JobMachine.TYPE.name());
   }
 
   /**
    * Starts the job's schedule. Call it on each node. The first run is at the first due time after
-   * the job's first start in this cluster.
+   * the job's first start in this cluster. A changed schedule counts from the start of the first
+   * node that has it.
    *
    * @param job must not block. The run lasts until its stage completes
    */
@@ -107,7 +115,7 @@ public final class ScheduledJob {
   }
 
   private String lockName() {
-    return MAP + "." + Objects.requireNonNull(name, "name");
+    return JobMachine.TYPE.name() + "." + Objects.requireNonNull(name, "name");
   }
 
   private void checkAfter(Duration delay) {
@@ -124,8 +132,8 @@ public final class ScheduledJob {
       done.complete(Done.done());
       return;
     }
-    doneUntil
-        .get(name)
+    machine
+        .ask(new Look())
         .thenComposeAsync(this::runIfDue, executor)
         .whenComplete(
             (delay, failure) -> {
@@ -138,65 +146,79 @@ public final class ScheduledJob {
   }
 
   /** Returns the time until the next check. */
-  private CompletionStage<Duration> runIfDue(Optional<Versioned<Long>> last) {
-    Instant now = Instant.now();
-    if (last.isEmpty()) {
-      return doneUntil.putIfAbsent(name, now.toEpochMilli()).thenApply(it -> Duration.ZERO);
+  private CompletionStage<Duration> runIfDue(Seen seen) {
+    Plan plan = seen.plan();
+    Plan checked = plan.checked(schedule, seen.now(), !hasAppliedSchedule);
+    if (!checked.equals(plan)) {
+      return replace(plan, checked)
+          .thenApply(
+              delay -> {
+                hasAppliedSchedule = true;
+                return delay;
+              });
     }
-    Instant recorded = Instant.ofEpochMilli(last.get().value());
-    warnIfAhead(recorded, now);
-    Instant due = schedule.nextAfter(recorded);
-    if (now.isBefore(due)) {
-      return completedFuture(
-          due.isAfter(now.plus(LONGEST_WAIT)) ? LONGEST_WAIT : Duration.between(now, due));
+    hasAppliedSchedule = true;
+    if (seen.now().isBefore(plan.attemptAt())) {
+      Duration left = Duration.between(seen.now(), plan.attemptAt());
+      return completedFuture(left.compareTo(LONGEST_WAIT) < 0 ? left : LONGEST_WAIT);
     }
-    FencedLock lock = locks.acquire(lockName(), TIME_TO_LIVE);
+    FencedLock lock = locks.acquireForOwner(lockName(), TIME_TO_LIVE);
     queued.set(lock);
     if (stopped) {
       leaveQueue();
     }
     return lock.granted()
-        .thenCompose(token -> doneUntil.get(name))
+        .thenCompose(token -> machine.ask(new Look()))
         .thenComposeAsync(
             current ->
-                queued.compareAndSet(lock, null) && current.equals(last) && lock.isHeld()
-                    ? run(new Run(due, lock), last.get().revision())
+                queued.compareAndSet(lock, null) && current.plan().equals(plan)
+                    ? runUnlessDiscarded(current, lock)
                     : completedFuture(Duration.ZERO),
             executor)
         .whenComplete((delay, failure) -> lock.release());
   }
 
-  private void warnIfAhead(Instant recorded, Instant now) {
-    boolean isAhead = recorded.isAfter(now.plus(LONGEST_WAIT));
-    if (isAhead && !hasWarnedOfClock) {
-      LOG.warn(
-          "Job '{}' last ran at {}, which is in the future, so it does not run until then. Check the nodes' clocks. To run it earlier, remove its name from the map '{}'",
-          name,
-          recorded,
-          MAP);
+  private CompletionStage<Duration> runUnlessDiscarded(Seen seen, FencedLock lock) {
+    Plan plan = seen.plan();
+    if (!plan.hasFailed()) {
+      return run(seen, lock);
     }
-    hasWarnedOfClock = isAhead;
+    return parked
+        .retry(name, JobMachine.TIMER)
+        .thenComposeAsync(
+            isKept -> isKept ? run(seen, lock) : replace(plan, Plan.after(plan.due(), schedule)),
+            executor);
   }
 
   /** A run without its lock may have stopped halfway, so it is not recorded. */
-  private CompletionStage<Duration> run(Run run, long revision) {
-    // Rounded up, so that a due time between two milliseconds is not due again.
-    long until = Math.max(System.currentTimeMillis(), run.due().plusNanos(999_999).toEpochMilli());
-    return completedFuture(run)
+  private CompletionStage<Duration> run(Seen seen, FencedLock lock) {
+    Plan plan = seen.plan();
+    if (!lock.isHeld()) {
+      return completedFuture(RETRY);
+    }
+    // Before the run, so that a schedule that throws does not repeat it.
+    Plan next = Plan.after(seen.now(), schedule);
+    return completedFuture(new Run(plan.due(), lock))
         .thenCompose(it -> job.apply(it).thenApply(result -> Done.done()))
-        .handle((done, failure) -> logged(run, failure))
-        .thenCompose(
-            done ->
-                run.lock().isHeld()
-                    ? doneUntil.compareAndSet(name, revision, until).thenApply(it -> Duration.ZERO)
-                    : completedFuture(RETRY));
+        .handle(
+            (done, failure) -> {
+              if (failure != null) {
+                LOG.error("Job '{}', due at {}, failed; it is retried", name, plan.due(), failure);
+              }
+              return lock.isHeld() ? record(plan, next, failure) : completedFuture(RETRY);
+            })
+        .thenCompose(Function.identity());
   }
 
-  private Done logged(Run run, @Nullable Throwable failure) {
-    if (failure != null) {
-      LOG.error(
-          "Job '{}', due at {}, failed; it runs again at its next time", name, run.due(), failure);
+  private CompletionStage<Duration> record(Plan plan, Plan next, @Nullable Throwable failure) {
+    if (failure == null) {
+      return replace(plan, next);
     }
-    return Done.done();
+    String reason = "%.500s".formatted(Objects.requireNonNullElse(failure.getCause(), failure));
+    return machine.ask(new JobMachine.Fail(plan, reason)).thenApply(it -> Duration.ZERO);
+  }
+
+  private CompletionStage<Duration> replace(Plan expected, Plan next) {
+    return machine.ask(new JobMachine.Replace(expected, next)).thenApply(it -> Duration.ZERO);
   }
 }

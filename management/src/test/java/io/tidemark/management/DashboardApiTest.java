@@ -121,6 +121,14 @@ class DashboardApiTest {
   }
 
   @Test
+  void parked_timers_need_the_permissions_of_their_topic() throws Exception {
+    for (String method : List.of("GET", "PUT", "DELETE")) {
+      assertEquals(403, bob.send(method, "timers?type=show&machine=a&key=b").statusCode());
+      assertEquals(404, ada.send(method, "timers?type=show&machine=a&key=b").statusCode());
+    }
+  }
+
+  @Test
   void records_are_found_by_offset_time_and_key() throws Exception {
     assertEquals(List.of("198", "199"), offsets("&offset=198"));
     assertEquals(List.of("199"), offsets("&time=1970-01-01T00:03:19Z"));

@@ -172,13 +172,14 @@ class RecipesFailoverTest {
           });
     }
     int killed = await(hanging);
-    nodes.awaitInSync("__machines.map.tidemark.jobs");
+    nodes.awaitInSync("__machines.tidemark.jobs");
     nodes.kill(killed);
     until("further runs", () -> runs.size() >= 8);
 
     List<Instant> eight = List.copyOf(runs).subList(0, 8);
     assertEquals(eight.get(4), eight.get(5), eight::toString);
-    assertEquals(7, new HashSet<>(eight).size(), eight::toString);
+    assertEquals(eight.get(1), eight.get(2), eight::toString);
+    assertEquals(6, new HashSet<>(eight).size(), eight::toString);
   }
 
   @Test

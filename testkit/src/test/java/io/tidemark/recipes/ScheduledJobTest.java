@@ -4,19 +4,19 @@ import static io.tidemark.recipes.StateMachinesExamplesTest.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import io.tidemark.machine.Machines;
+import io.tidemark.machine.ParkedTimers;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.slf4j.LoggerFactory;
 
 class ScheduledJobTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
@@ -63,33 +63,31 @@ class ScheduledJobTest {
   }
 
   @Test
-  void a_last_run_in_the_future_is_logged() throws Exception {
-    CompletableFuture<Done> warned = new CompletableFuture<>();
-    AppenderBase<ILoggingEvent> appender =
-        new AppenderBase<>() {
-          @Override
-          protected void append(ILoggingEvent event) {
-            if (event.getFormattedMessage().startsWith("Job 'early' last ran at 2100")) {
-              warned.complete(Done.done());
-            }
-          }
-        };
-    appender.start();
-    ((Logger) LoggerFactory.getLogger(ScheduledJob.class)).addAppender(appender);
-    await(
-        ReplicatedMap.of(Machines.get(TIDEMARK.node(1)), "tidemark.jobs", Long.class)
-            .put("early", Instant.parse("2100-01-01T00:00:00Z").toEpochMilli()));
-
+  void a_failed_run_is_repeated_and_shown_until_it_is_discarded() throws Exception {
+    AtomicInteger attempts = new AtomicInteger();
+    CompletableFuture<Instant> nextRun = new CompletableFuture<>();
     ScheduledJob job =
         ScheduledJob.start(
             locks,
-            "early",
+            "mail",
             Schedule.every(Duration.ofMillis(10)),
-            run -> completedFuture(firstRun.complete(run.due())));
+            run -> {
+              firstRun.complete(run.due());
+              if (run.due().equals(firstRun.join())) {
+                attempts.incrementAndGet();
+                throw new IllegalStateException("no server");
+              }
+              return completedFuture(nextRun.complete(run.due()));
+            });
+    ParkedTimers parked = Machines.get(TIDEMARK.node(1)).parkedTimers("tidemark.jobs");
 
-    await(warned);
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> attempts.get() >= 2 && await(parked.list()).toString().contains("no server"));
+    assertFalse(nextRun.isDone());
+    assertTrue(await(parked.discard("mail", "run")));
+
+    assertTrue(await(nextRun).isAfter(await(firstRun)));
     await(job.stop());
-    assertFalse(firstRun.isDone());
-    appender.stop();
   }
 }

@@ -1,0 +1,113 @@
+package io.tidemark.recipes;
+
+import io.tidemark.machine.Command;
+import io.tidemark.machine.Effect;
+import io.tidemark.machine.Effects;
+import io.tidemark.machine.MachineType;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * The next run of one scheduled job. While that run fails, the machine has a timer that fails with
+ * the same reason. So operators see and discard it like any parked timer.
+ */
+final class JobMachine {
+  static final String TIMER = "run";
+
+  private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
+  private static final Duration LAST_RETRY = Duration.ofMinutes(1);
+
+  /**
+   * @param since all earlier runs are done; the schedule has computed {@code due} from it
+   * @param attemptAt later than {@code due} after a failure
+   * @param backoff the pause after the last failure; zero without one
+   */
+  record Plan(Instant since, Instant due, Instant attemptAt, Duration backoff) {
+    static final Plan NONE = new Plan(Instant.EPOCH, Instant.EPOCH, Instant.EPOCH, Duration.ZERO);
+
+    static Plan after(Instant since, Schedule schedule) {
+      Instant due = schedule.nextAfter(since);
+      return new Plan(since, due, due, Duration.ZERO);
+    }
+
+    boolean hasFailed() {
+      return !backoff.isZero();
+    }
+
+    Plan failedAt(Instant now) {
+      Duration doubled = hasFailed() ? backoff.multipliedBy(2) : FIRST_RETRY;
+      Duration pause = doubled.compareTo(LAST_RETRY) < 0 ? doubled : LAST_RETRY;
+      return new Plan(since, due, now.plus(pause), pause);
+    }
+
+    /**
+     * Plans again after the schedule has changed, or the time was set back. A new schedule counts
+     * from now on, so it never repeats the last period. A run that is due is never dropped.
+     *
+     * @param isStart only a node that starts applies its schedule, so two releases take no turns
+     */
+    Plan checked(Schedule schedule, Instant now, boolean isStart) {
+      if (hasFailed()) {
+        return attemptAt.isAfter(now.plus(LAST_RETRY)) ? failedAt(now) : this;
+      }
+      boolean isChanged = isStart && due.isAfter(now) && !due.equals(schedule.nextAfter(since));
+      boolean isAhead = since.isAfter(now.plus(LAST_RETRY));
+      return equals(NONE) || isChanged || isAhead ? after(now, schedule) : this;
+    }
+  }
+
+  /** A plan, and the time that most nodes agree on. */
+  record Seen(Plan plan, Instant now) {}
+
+  /** A command, because queries have no time. */
+  record Look() implements Command<Plan, Seen> {}
+
+  /** Has no effect unless the plan is the expected one; neither has {@link Fail}. */
+  record Replace(Plan expected, Plan next) implements Command<Plan, Boolean> {}
+
+  record Fail(Plan expected, String reason) implements Command<Plan, Boolean> {}
+
+  record FailedRun(String reason) implements Command<Plan, Boolean> {}
+
+  record Planned(Plan plan) {}
+
+  static final MachineType<Planned, Plan> TYPE =
+      MachineType.<Planned, Plan>of("tidemark.jobs", Plan.NONE)
+          .onCommand(Look.class, (plan, look, effect) -> effect.reply(new Seen(plan, effect.now())))
+          .onCommand(Replace.class, JobMachine::replace)
+          .onCommand(Fail.class, JobMachine::fail)
+          .onCommand(
+              FailedRun.class,
+              (plan, run, effect) -> {
+                throw new IllegalStateException(
+                    "the run that was due at %s failed: %s".formatted(plan.due(), run.reason()));
+              })
+          .onEvent(Planned.class, (plan, planned) -> planned.plan())
+          .withPartitions(1);
+
+  private JobMachine() {}
+
+  private static Effect<Planned, Plan, Boolean> replace(
+      Plan plan, Replace replace, Effects<Planned, Plan> effect) {
+    if (!plan.equals(replace.expected())) {
+      return effect.reply(false);
+    }
+    Effect.Builder<Planned, Plan> planned = effect.persist(new Planned(replace.next()));
+    return (replace.next().hasFailed() ? planned : planned.cancelTimer(TIMER))
+        .thenReply(after -> true);
+  }
+
+  /** Only the first failure starts the timer, so that an attempt cannot undo a discard. */
+  private static Effect<Planned, Plan, Boolean> fail(
+      Plan plan, Fail fail, Effects<Planned, Plan> effect) {
+    if (!plan.equals(fail.expected())) {
+      return effect.reply(false);
+    }
+    Effect.Builder<Planned, Plan> planned =
+        effect.persist(new Planned(plan.failedAt(effect.now())));
+    return (plan.hasFailed()
+            ? planned
+            : planned.startTimerAt(TIMER, new FailedRun(fail.reason()), Instant.EPOCH))
+        .thenReply(after -> true);
+  }
+}
