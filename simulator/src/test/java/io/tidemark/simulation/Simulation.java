@@ -293,7 +293,10 @@ final class Simulation {
     long end = now + timeout();
     while (!liveness.isReached()) {
       // A copy of a whole log at a hundred bytes a second takes minutes.
-      boolean isCopying = now - throttledUntil < TIMEOUT / 6 && now < end + 20 * TIMEOUT;
+      boolean isCopying =
+          shape.throttleBytes() > 0
+              && now - throttledUntil < TIMEOUT / 6
+              && now < end + 20 * TIMEOUT;
       if (now > end && !isCopying) {
         throw new Violation("15", "not at rest after healing: " + liveness.missing());
       }
