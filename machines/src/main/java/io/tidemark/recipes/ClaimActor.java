@@ -116,7 +116,7 @@ final class ClaimActor {
 
   private Behavior<Message> after(Runnable input) {
     input.run();
-    if (lock.isAbandoned) {
+    if (lock.isAbandoned.get()) {
       claim.abandoned(lock.now());
     }
     claim

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,17 +17,22 @@ import org.jspecify.annotations.Nullable;
  * work under the lock does not take the lock from that work.
  */
 final class ClaimStage<T> extends CompletableFuture<T> {
-  private final FencedLock lock;
+  /**
+   * @param isAbandoned whether a wait has timed out, and the caller has not used the claim since
+   */
+  record Claim(String lock, AtomicBoolean isAbandoned, Runnable release) {}
+
+  private final Claim claim;
   private final ClaimStage<?> first;
 
-  private ClaimStage(FencedLock lock, @Nullable ClaimStage<?> first) {
-    this.lock = lock;
+  private ClaimStage(Claim claim, @Nullable ClaimStage<?> first) {
+    this.claim = claim;
     this.first = first == null ? this : first;
   }
 
-  static <T> CompletionStage<T> of(FencedLock lock, CompletionStage<T> result) {
-    ClaimStage<T> stage = new ClaimStage<>(lock, null);
-    lock.isAbandoned = false;
+  static <T> CompletionStage<T> of(Claim claim, CompletionStage<T> result) {
+    ClaimStage<T> stage = new ClaimStage<>(claim, null);
+    claim.isAbandoned().set(false);
     result.whenComplete(stage::deliver);
     return stage;
   }
@@ -37,8 +43,8 @@ final class ClaimStage<T> extends CompletableFuture<T> {
 
   @Override
   public <U> CompletableFuture<U> newIncompleteFuture() {
-    lock.isAbandoned = false;
-    return new ClaimStage<>(lock, first);
+    claim.isAbandoned().set(false);
+    return new ClaimStage<>(claim, first);
   }
 
   @Override
@@ -61,21 +67,22 @@ final class ClaimStage<T> extends CompletableFuture<T> {
         && (first == this
             || first.deliver(
                 null,
-                new CancellationException(lock + " ended, because its caller stopped waiting")))) {
-      lock.release();
+                new CancellationException(
+                    "the caller stopped waiting for lock '" + claim.lock() + "'")))) {
+      claim.release().run();
     }
     return hasStopped;
   }
 
   @Override
   public T join() {
-    lock.isAbandoned = false;
+    claim.isAbandoned().set(false);
     return super.join();
   }
 
   @Override
   public T get() throws InterruptedException, ExecutionException {
-    lock.isAbandoned = false;
+    claim.isAbandoned().set(false);
     try {
       return super.get();
     } catch (InterruptedException e) {
@@ -87,7 +94,7 @@ final class ClaimStage<T> extends CompletableFuture<T> {
   @Override
   public T get(long timeout, TimeUnit unit)
       throws InterruptedException, ExecutionException, TimeoutException {
-    lock.isAbandoned = false;
+    claim.isAbandoned().set(false);
     try {
       return super.get(timeout, unit);
     } catch (InterruptedException | TimeoutException e) {
@@ -99,7 +106,7 @@ final class ClaimStage<T> extends CompletableFuture<T> {
   /** The caller may wait again. But dependent work must not start with a claim that may end. */
   private void leftWithoutResult() {
     if (first == this && getNumberOfDependents() == 0) {
-      lock.isAbandoned = true;
+      claim.isAbandoned().set(true);
     } else {
       stoppedWaiting(first != this);
     }

@@ -4,6 +4,7 @@ import akka.Done;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * One claim to a lock. It waits, holds the lock, and ends; it never holds the lock a second time.
@@ -26,7 +27,7 @@ public final class FencedLock {
   volatile long token;
 
   /** A wait for the grant has timed out, and the caller has not used the claim since. */
-  volatile boolean isAbandoned;
+  final AtomicBoolean isAbandoned = new AtomicBoolean();
 
   FencedLock(String name) {
     this.name = name;
@@ -42,7 +43,7 @@ public final class FencedLock {
    * nobody takes is not renewed.
    */
   public CompletionStage<Long> granted() {
-    return ClaimStage.of(this, granted.copy());
+    return awaited(granted.copy());
   }
 
   /**
@@ -51,7 +52,7 @@ public final class FencedLock {
    * @throws IllegalStateException when the lock was never granted to this claim
    */
   public long token() {
-    isAbandoned = false;
+    isAbandoned.set(false);
     if (token == LockMachine.NO_TOKEN) {
       throw new IllegalStateException(this + " has no token; wait for granted()");
     }
@@ -60,7 +61,7 @@ public final class FencedLock {
 
   /** Returns true if no other claim can hold the lock now. It reads only the local clock. */
   public boolean isHeld() {
-    isAbandoned = false;
+    isAbandoned.set(false);
     return !releaseWanted.isDone() && now() < heldUntil;
   }
 
@@ -81,6 +82,11 @@ public final class FencedLock {
   public CompletionStage<Done> release() {
     releaseWanted.complete(Done.done());
     return released.copy();
+  }
+
+  /** Returns the stage for a caller, with whose wait the claim ends. */
+  <T> CompletionStage<T> awaited(CompletionStage<T> result) {
+    return ClaimStage.of(new ClaimStage.Claim(name, isAbandoned, this::release), result);
   }
 
   long now() {

@@ -97,7 +97,7 @@ public final class Locks implements Extension {
    */
   public CompletionStage<Optional<FencedLock>> tryAcquire(String name, Duration timeToLive) {
     FencedLock lock = claim(name, timeToLive, timeToLive.dividedBy(RENEWALS), false, callers);
-    return ClaimStage.of(lock, outcome(lock));
+    return lock.awaited(outcome(lock));
   }
 
   static CompletionStage<Optional<FencedLock>> outcome(FencedLock lock) {

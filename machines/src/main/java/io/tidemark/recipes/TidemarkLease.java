@@ -75,7 +75,7 @@ public final class TidemarkLease extends Lease {
             forget(lock);
           }
         });
-    return ClaimStage.of(lock, result);
+    return lock.awaited(result);
   }
 
   private synchronized void forget(FencedLock lock) {
