@@ -14,10 +14,7 @@
 
   <properties>
     <module.name>io.tidemark.cluster</module.name>
-    <!-- They wait for elections, time-outs and processes more than they work. -->
-    <forkCount>4</forkCount>
-    <!-- The longest class, ClusterTest, starts early. -->
-    <surefire.runOrder>alphabetical</surefire.runOrder>
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
@@ -51,28 +48,5 @@
       <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>commons-io</groupId>
-      <artifactId>commons-io</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Clusters for the tests of the command line. -->
-            <id>clusters</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -14,8 +14,8 @@
 
   <properties>
     <module.name>io.tidemark.testkit</module.name>
-    <!-- Another module is built at the same time, and each JVM must load Akka. -->
-    <forkCount>2</forkCount>
+    <!-- They wait for elections, time-outs and processes more than they work. -->
+    <forkCount>4</forkCount>
   </properties>
 
   <dependencies>
@@ -45,5 +45,35 @@
       <artifactId>commons-io</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-persistence</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Clusters for the tests of the command line. -->
+            <id>clusters</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -11,6 +11,7 @@ import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.metrics.StorageCounters;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.journal.snapshot.SnapshotFiles;
+import io.tidemark.jvm.JavaCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -98,16 +99,8 @@ class CrashTest {
 
   private void writeUntilKilled(int lines) throws Exception {
     Process writer =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                CrashWriter.class.getName(),
-                directory.toString(),
-                String.valueOf(SEED))
+        JavaCommand.of(CrashWriter.class, directory, SEED)
+            .redirectErrorStream(false)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     try (BufferedReader output = writer.inputReader(StandardCharsets.UTF_8)) {

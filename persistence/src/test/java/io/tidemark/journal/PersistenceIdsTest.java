@@ -9,6 +9,7 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import akka.persistence.query.PersistenceQuery;
 import akka.stream.javadsl.Sink;
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.storage.SegmentReadJournal;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,19 +127,7 @@ class PersistenceIdsTest {
     for (String umask : List.of("000", "027")) {
       Path written = parent.resolve("umask-" + umask);
       Process writer =
-          new ProcessBuilder(
-                  "sh",
-                  "-c",
-                  "umask " + umask + " && exec \"$@\"",
-                  "sh",
-                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-Xmx256m",
-                  "-XX:TieredStopAtLevel=1",
-                  "-cp",
-                  System.getProperty("java.class.path"),
-                  Writer.class.getName(),
-                  written.toString())
-              .redirectErrorStream(true)
+          JavaCommand.after("umask " + umask, Writer.class, written)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
       assertTrue(writer.waitFor(120, TimeUnit.SECONDS));

@@ -14,6 +14,7 @@ import akka.stream.javadsl.SinkQueueWithCancel;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.journal.log.LogFixture;
 import io.tidemark.journal.log.SegmentLog;
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.storage.SegmentReadJournal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -330,17 +331,7 @@ class SegmentReadJournalTest {
   void a_long_log_is_read_in_a_small_heap() throws Exception {
     Path output = Files.createTempFile("read-journal", ".out");
     Process reader =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx72m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                LongLog.class.getName())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+        JavaCommand.of(List.of("-Xmx72m"), LongLog.class).redirectOutput(output.toFile()).start();
 
     assertTrue(reader.waitFor(120, TimeUnit.SECONDS));
     assertEquals(0, reader.exitValue(), Files.readString(output));

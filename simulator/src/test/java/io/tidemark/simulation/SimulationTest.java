@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.simulation.Options.Task;
 import io.tidemark.simulation.Simulation.FaultFilter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -130,17 +130,7 @@ class SimulationTest {
   void another_process_gets_the_same_results_for_the_same_seeds()
       throws IOException, InterruptedException {
     Process other =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "--seeds",
-                "1-12",
-                "--json")
-            .redirectErrorStream(true)
-            .start();
+        JavaCommand.of(List.of("-Xmx1g"), Main.class, "--seeds", "1-12", "--json").start();
     String theirs = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertEquals(0, other.waitFor(), theirs);
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.common.Compression;
 import io.tidemark.coordinator.transaction.TransactionRecord;
 import io.tidemark.journal.check.OfflineStorage;
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.GroupRequest;
 import io.tidemark.protocol.ReplicaRequest;
@@ -125,7 +126,7 @@ class DecodersTest {
     }
     Process jazzer =
         new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                JavaCommand.JAVA,
                 "-Xmx1g",
                 "-XX:-OmitStackTraceInFastThrow",
                 "-cp",

@@ -1,5 +1,6 @@
 package io.tidemark.interop;
 
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.io.Writer;
@@ -53,12 +54,7 @@ final class Program implements AutoCloseable {
    */
   static Program java(List<String> options, String classPath, List<String> arguments)
       throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                classPath));
+    List<String> command = new ArrayList<>(List.of(JavaCommand.JAVA, "-cp", classPath));
     command.addAll(options);
     command.addAll(arguments);
     return new Program(Path.of(arguments.get(0)).getFileName().toString(), command);

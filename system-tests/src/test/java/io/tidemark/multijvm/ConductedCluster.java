@@ -1,6 +1,6 @@
 package io.tidemark.multijvm;
 
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.NumberedRecords.await;
 
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorSystem;

@@ -2,6 +2,7 @@ package io.tidemark.processes;
 
 import io.tidemark.cli.TrainingRun;
 import io.tidemark.cli.local.Directories;
+import io.tidemark.jvm.JavaCommand;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -44,7 +45,7 @@ public final class ForkedJava {
 
   /** The same with the JVM's own choice of compilers and collector, for measurements. */
   public static List<String> fullSpeed() {
-    return List.of(java().get(0), "-cp", productionClassPath());
+    return List.of(JavaCommand.JAVA, "-cp", productionClassPath());
   }
 
   /** This JVM's class path without test classes and Akka's test kits. */
@@ -63,7 +64,7 @@ public final class ForkedJava {
   private static List<String> java() {
     return new ArrayList<>(
         List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            JavaCommand.JAVA,
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-Dsun.misc.unsafe.memory.access=allow"));

@@ -1,6 +1,6 @@
 package io.tidemark.security;
 
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,9 +9,9 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.channel.Port;
 import io.tidemark.cli.local.ClusterSecurity;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.cluster.NumberedRecords;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
+import io.tidemark.testkit.NumberedRecords;
 import io.tidemark.testkit.processes.NodeProcesses;
 import java.io.DataInputStream;
 import java.io.IOException;

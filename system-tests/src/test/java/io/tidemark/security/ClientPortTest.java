@@ -1,11 +1,11 @@
 package io.tidemark.security;
 
-import static io.tidemark.cluster.NumberedRecords.await;
 import static io.tidemark.common.Acl.Operation.DESCRIBE;
 import static io.tidemark.common.Acl.Operation.READ;
 import static io.tidemark.common.Acl.Operation.WRITE;
 import static io.tidemark.common.Acl.Resource.GROUP;
 import static io.tidemark.common.Acl.Resource.TOPIC;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -120,11 +120,10 @@ final class TestNodes {
   }
 
   Config config(int id) {
-    Config own =
-        ConfigFactory.parseMap(
-            Map.of("akka.remote.artery.canonical.port", ports.get(id), Cuts.TEST_MODE, true));
+    Config own = ConfigFactory.parseMap(Map.of("akka.remote.artery.canonical.port", ports.get(id)));
+    Config cuttable = ConfigFactory.parseMap(Map.of(Cuts.TEST_MODE, true));
     if (id == CLIENT) {
-      return own.withFallback(clientConfig(settings.common()));
+      return own.withFallback(cuttable).withFallback(clientConfig(settings.common()));
     }
     Config node =
         ConfigFactory.parseMap(
@@ -140,6 +139,7 @@ final class TestNodes {
     return own.withFallback(portsOf(id))
         .withFallback(settings.of(id))
         .withFallback(node)
+        .withFallback(cuttable)
         .withFallback(ConfigFactory.parseResources(LIGHT))
         .withFallback(ConfigFactory.parseResources("tidemark-testkit.conf"))
         .withFallback(ConfigFactory.parseResources("tidemark-node.conf"))

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.cli.local.Progress;
-import io.tidemark.cluster.StoppedNodeLog;
 import io.tidemark.common.Compression;
 import io.tidemark.log.LogEvent.BatchesAppended;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
@@ -14,6 +13,7 @@ import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.record.RecordBatchBuilder;
 import io.tidemark.replica.actor.PartitionReplica;
+import io.tidemark.testkit.StoppedNodeLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -3,11 +3,11 @@ package io.tidemark.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.cluster.StoppedNodeLog;
 import io.tidemark.journal.directory.StorageDirectory;
 import io.tidemark.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.log.LogEvent.QuorumVote;
 import io.tidemark.log.LogEvent.VoteRecorded;
+import io.tidemark.testkit.StoppedNodeLog;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -1,16 +1,15 @@
 package io.tidemark.cli;
 
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cli.local.Directories;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.cluster.LocalCluster;
-import io.tidemark.cluster.NumberedRecords;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.ErrorCode;
@@ -33,6 +32,8 @@ import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.security.Caller;
+import io.tidemark.testkit.LocalCluster;
+import io.tidemark.testkit.NumberedRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,12 +146,6 @@ class SelfHealingTest {
     cluster.awaitAssert(() -> assertTrue(imageOn(witness).nextOffset() > offset));
   }
 
-  /** The node ends its actor system, and a supervisor starts it again. */
-  private void awaitRenewal(int id) {
-    await(cluster.node(id).getWhenTerminated());
-    cluster.start(id);
-  }
-
   private static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.walk(from)) {
       for (Path file : files.toList()) {
@@ -202,8 +197,8 @@ class SelfHealingTest {
     Files.move(dir.resolve("yesterday"), cluster.directoryOf(2));
 
     cluster.start(3);
-    cluster.start(2);
-    awaitRenewal(2);
+    ActorSystem<Void> outdated = cluster.start(2);
+    cluster.awaitAssert(() -> assertNotSame(outdated, cluster.node(2)));
     assertFalse(Node.of(cluster.node(3)).isReady());
     cluster.start(1);
     awaitReady(1, 2, 3);
@@ -297,9 +292,9 @@ class SelfHealingTest {
       Files.move(cluster.directoryOf(id), dir.resolve("new-" + id));
       Files.move(dir.resolve("lost-" + id), cluster.directoryOf(id));
     }
-    IntStream.of(1, 2).forEach(cluster::start);
+    List<ActorSystem<Void>> old = Stream.of(1, 2).map(cluster::start).toList();
     for (int id : List.of(1, 2)) {
-      await(cluster.node(id).getWhenTerminated());
+      await(old.get(id - 1).getWhenTerminated());
       assertTrue(DirectoryIdentity.read(cluster.directoryOf(id)).generation() > 0);
     }
   }

@@ -1,6 +1,6 @@
 package io.tidemark.cli;
 
-import io.tidemark.cluster.NumberedRecords;
+import io.tidemark.testkit.NumberedRecords;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -8,6 +8,7 @@ import io.tidemark.journal.log.SegmentLogs;
 import io.tidemark.journal.segment.AtomicEntries;
 import io.tidemark.journal.segment.SegmentSizes;
 import io.tidemark.journal.segment.WriteBuffers;
+import io.tidemark.jvm.JavaCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -60,20 +61,8 @@ class ManyIdsTest {
   private static List<String> run(Path directory, int ids, int openFiles, int limit)
       throws IOException, InterruptedException {
     Process process =
-        new ProcessBuilder(
-                "bash",
-                "-c",
-                "ulimit -n " + limit + " && exec \"$0\" \"$@\"",
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Writer.class.getName(),
-                directory.toString(),
-                Integer.toString(ids),
-                Integer.toString(openFiles))
+        JavaCommand.after("ulimit -n " + limit, Writer.class, directory, ids, openFiles)
+            .redirectErrorStream(false)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {

@@ -9,6 +9,7 @@ import io.tidemark.common.StorageException;
 import io.tidemark.journal.directory.StorageDirectory.Start;
 import io.tidemark.journal.files.FolderNames;
 import io.tidemark.journal.log.LogFixture;
+import io.tidemark.jvm.JavaCommand;
 import io.tidemark.version.Build;
 import io.tidemark.version.FeatureLevel;
 import java.io.IOException;
@@ -136,13 +137,7 @@ class StorageDirectoryTest {
 
   private int lockFromAnotherProcess() throws Exception {
     Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                OpenDirectory.class.getName(),
-                path().toString())
-            .redirectErrorStream(true)
+        JavaCommand.of(OpenDirectory.class, path())
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     assertTrue(process.waitFor(60, TimeUnit.SECONDS));

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.ActorSystem;
+import io.tidemark.jvm.JavaCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -53,13 +54,9 @@ class NodeFaultsTest {
   @BeforeAll
   static void start() throws IOException {
     faults = new NodeFaults(dir).withLinks();
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(faults.jvmOptions());
-    command.addAll(List.of("-Dsun.net.inetaddr.ttl=0", "-XX:TieredStopAtLevel=1"));
-    command.addAll(List.of("-Dakka.fail-mixed-versions=off", "-cp"));
-    command.addAll(List.of(System.getProperty("java.class.path"), Subject.class.getName()));
-    process = new ProcessBuilder(command).directory(dir.toFile()).redirectErrorStream(true).start();
+    List<String> options = new ArrayList<>(faults.jvmOptions());
+    options.addAll(List.of("-Dsun.net.inetaddr.ttl=0", "-Dakka.fail-mixed-versions=off"));
+    process = JavaCommand.of(options, Subject.class).directory(dir.toFile()).start();
     process.onExit().thenRun(() -> ANSWERS.add("the process has ended"));
     new Thread(() -> process.inputReader().lines().forEach(NodeFaultsTest::received)).start();
   }

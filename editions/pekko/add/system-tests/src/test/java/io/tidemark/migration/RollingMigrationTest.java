@@ -1,5 +1,7 @@
 package io.tidemark.migration;
 
+import io.tidemark.jvm.JavaCommand;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -45,8 +47,7 @@ class RollingMigrationTest {
   void a_cluster_changes_from_akka_to_pekko_and_back_and_nothing_is_lost_or_doubled()
       throws Exception {
     Path dir = Files.createTempDirectory(Path.of("target"), "migration").toAbsolutePath();
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    var launch = new NodeProcesses.Launch(List.of(java), Main.class, nextOptions::get);
+    var launch = new NodeProcesses.Launch(List.of(JavaCommand.JAVA), Main.class, nextOptions::get);
     NodeProcesses nodes = new NodeProcesses(dir, NODES.size(), launch);
     try {
       List<String> akka = onAkka();

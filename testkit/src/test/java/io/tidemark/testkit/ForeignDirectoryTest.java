@@ -1,10 +1,11 @@
-package io.tidemark.cluster;
+package io.tidemark.testkit;
 
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.common.QuorumDescription;
 import java.io.IOException;

@@ -1,6 +1,6 @@
-package io.tidemark.cluster;
+package io.tidemark.testkit;
 
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,8 +1,9 @@
-package io.tidemark.cluster;
+package io.tidemark.testkit;
 
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.inspect.StorageInspection;
 import io.tidemark.log.Voter;
 import io.tidemark.log.VotersRecord;

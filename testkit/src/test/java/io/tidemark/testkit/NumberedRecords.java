@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

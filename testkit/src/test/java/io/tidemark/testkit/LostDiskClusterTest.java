@@ -1,7 +1,7 @@
-package io.tidemark.cluster;
+package io.tidemark.testkit;
 
-import static io.tidemark.cluster.LocalCluster.hasLeader;
-import static io.tidemark.cluster.NumberedRecords.await;
+import static io.tidemark.testkit.LocalCluster.hasLeader;
+import static io.tidemark.testkit.NumberedRecords.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;

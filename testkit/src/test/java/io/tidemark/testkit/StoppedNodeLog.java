@@ -1,4 +1,4 @@
-package io.tidemark.cluster;
+package io.tidemark.testkit;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;

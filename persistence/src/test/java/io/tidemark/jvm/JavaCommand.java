@@ -1,0 +1,33 @@
+package io.tidemark.jvm;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** How the tests of all modules start another JVM. */
+public final class JavaCommand {
+  public static final String JAVA =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+  private JavaCommand() {}
+
+  /** A small JVM with this one's class path. Its errors are in its output. */
+  public static ProcessBuilder of(List<String> options, Class<?> main, Object... arguments) {
+    var java = new ProcessBuilder(JAVA, "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    java.command().addAll(options);
+    java.command().addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    Stream.of(arguments).map(String::valueOf).forEach(java.command()::add);
+    return java.redirectErrorStream(true);
+  }
+
+  public static ProcessBuilder of(Class<?> main, Object... arguments) {
+    return of(List.of(), main, arguments);
+  }
+
+  /** The same after a command of the shell, such as {@code ulimit}. */
+  public static ProcessBuilder after(String shell, Class<?> main, Object... arguments) {
+    ProcessBuilder java = of(main, arguments);
+    java.command().addAll(0, List.of("bash", "-c", shell + " && exec \"$0\" \"$@\""));
+    return java;
+  }
+}

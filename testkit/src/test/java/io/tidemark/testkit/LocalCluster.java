@@ -1,0 +1,206 @@
+package io.tidemark.testkit;
+
+import static io.tidemark.testkit.NumberedRecords.await;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Behaviors;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.common.PartitionState;
+import io.tidemark.wire.BrokerActors;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+/** Three nodes in this JVM, with the ids 1 to 3, and a client beside them. Three more may join. */
+public final class LocalCluster implements AutoCloseable {
+  static final List<Integer> IDS = List.of(1, 2, 3);
+  private static final int MAX_NODES = 6;
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  private final Path dir;
+  private final TestNodes nodes;
+  private final Set<Integer> withoutStorage = ConcurrentHashMap.newKeySet();
+  private final ActorSystem<Void> clientSystem;
+  private final TidemarkClient client;
+
+  LocalCluster(Path dir) {
+    this(dir, Map.of());
+  }
+
+  /**
+   * @param settings of every node, before its own
+   */
+  public LocalCluster(Path dir, Map<String, ?> settings) {
+    this(dir, settings, IDS);
+    awaitTopic(null, topic -> topic.unfenced().size() == IDS.size());
+  }
+
+  /** The caller starts the nodes. */
+  static LocalCluster notStarted(Path dir, Map<String, ?> settings) {
+    return new LocalCluster(dir, settings, List.of());
+  }
+
+  private LocalCluster(Path dir, Map<String, ?> settings, List<Integer> started) {
+    this.dir = dir;
+    IntFunction<Config> ofNode = id -> ConfigFactory.parseMap(settings).withFallback(configOf(id));
+    this.nodes =
+        new TestNodes(
+            dir, MAX_NODES, new NodeSettings(ConfigFactory.empty(), ofNode), (id, it) -> {});
+    this.clientSystem =
+        ActorSystem.create(
+            Behaviors.empty(), "tidemark", TestNodes.clientConfig(ConfigFactory.empty()));
+    this.client =
+        TidemarkClient.connect(clientSystem, nodes.clientAddresses().subList(0, IDS.size()));
+    started.forEach(this::start);
+  }
+
+  /** Unlike the kit's nodes, these have data connections, and flush and vote as in production. */
+  private Config configOf(int id) {
+    Map<String, Object> own = new HashMap<>(Map.of(Cuts.TEST_MODE, false));
+    for (String path :
+        List.of("tidemark.replication.flush", "tidemark.controller.election-timeout")) {
+      own.put(path, ConfigFactory.defaultReference().getValue(path));
+    }
+    own.put("tidemark.controller.voters", IDS.stream().map(this::addressOf).toList());
+    if (withoutStorage.contains(id)) {
+      own.put("tidemark.broker.storage", false);
+      own.put("tidemark.broker.id", null);
+      own.put("tidemark.storage.directory", "");
+      own.put("tidemark.controller.voters", List.of(addressOf(3)));
+    }
+    return ConfigFactory.parseMap(own);
+  }
+
+  /** A node that ends by itself starts again. */
+  public ActorSystem<Void> start(int id) {
+    nodes.start(id);
+    return nodes.get(id);
+  }
+
+  /** The node gets neither an id nor a directory, and knows only voter 3. */
+  public ActorSystem<Void> startWithoutStorage(int number) {
+    withoutStorage.add(number);
+    return start(number);
+  }
+
+  public Path directoryOf(int id) {
+    return dir.resolve("node-" + id);
+  }
+
+  public void stop(int id) {
+    nodes.stop(id);
+  }
+
+  public void crash(int id) {
+    nodes.kill(id);
+  }
+
+  public void crashAll() {
+    nodes.killAll();
+  }
+
+  public ActorSystem<Void> node(int id) {
+    return nodes.get(id);
+  }
+
+  static String rackOf(int id) {
+    return "rack-" + id;
+  }
+
+  /** Bytes in the files of a node's journal. */
+  long journalBytes(int id) {
+    try (Stream<Path> files = Files.walk(dir.resolve("node-" + id).resolve("journal"))) {
+      return files.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
+    } catch (IOException | UncheckedIOException e) {
+      // A file went while the folder was being walked.
+      return Long.MAX_VALUE;
+    }
+  }
+
+  String addressOf(int id) {
+    return nodes.addresses().get(id - 1);
+  }
+
+  /** The way to its brokers. */
+  BrokerActors nodes() {
+    return new BrokerActors(clientSystem);
+  }
+
+  public TidemarkClient client() {
+    return client;
+  }
+
+  ActorSystem<Void> clientSystem() {
+    return clientSystem;
+  }
+
+  public NumberedRecords createTopic(String topic, int partitions) {
+    return createTopic(topic, partitions, Map.of("min-insync-replicas", "2"));
+  }
+
+  NumberedRecords createTopic(String topic, int partitions, Map<String, String> configs) {
+    await(client.createTopic(topic, partitions, IDS.size(), configs));
+    awaitWhole(topic);
+    return records(topic, partitions);
+  }
+
+  public NumberedRecords records(String topic, int partitions) {
+    return new NumberedRecords(clientSystem, client, topic, partitions);
+  }
+
+  /** Every partition has a leader, and all of its replicas in sync. */
+  public TopicDescription awaitWhole(String topic) {
+    return awaitTopic(
+        topic,
+        it ->
+            !it.partitions().isEmpty()
+                && it.partitions().stream()
+                    .allMatch(
+                        partition -> hasLeader(partition) && partition.isr().size() == IDS.size()));
+  }
+
+  static boolean hasLeader(PartitionState partition) {
+    return partition.leader() != PartitionState.NO_LEADER;
+  }
+
+  public TopicDescription awaitTopic(String topic, Predicate<TopicDescription> condition) {
+    return polling().until(() -> await(client.describeTopic(topic)), condition);
+  }
+
+  public void awaitAssert(Runnable assertion) {
+    polling().untilAsserted(assertion::run);
+  }
+
+  private static ConditionFactory polling() {
+    return Awaitility.await()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .dontCatchUncaughtExceptions()
+        .ignoreExceptions()
+        .atMost(TIMEOUT);
+  }
+
+  /** Without handing over: the last nodes would wait for a controller that is gone. */
+  @Override
+  public void close() {
+    clientSystem.terminate();
+    crashAll();
+    await(clientSystem.getWhenTerminated());
+  }
+}
