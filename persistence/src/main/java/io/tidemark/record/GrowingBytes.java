@@ -34,10 +34,6 @@ final class GrowingBytes extends OutputStream {
    */
   private int expected;
 
-  GrowingBytes(int initialBytes) {
-    this(initialBytes, 0);
-  }
-
   /**
    * @param start where writing begins; the bytes before it are for the header
    */

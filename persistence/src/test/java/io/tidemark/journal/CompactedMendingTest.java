@@ -83,7 +83,8 @@ class CompactedMendingTest {
       LogState log = replica.state;
       var retained = new PassPlan.Retained(Long.MAX_VALUE, Long.MAX_VALUE, false);
       var sizes = new CleanerSizes(1 << 16, 1 << 16, 2_000, 1_500, random.nextInt(300, 900));
-      Cleaner cleaner = new Cleaner(new PassPlan(log, end, end, retained, new UUID(1, 2)), sizes);
+      Cleaner cleaner =
+          new Cleaner(new PassPlan(log, end, end, retained, new UUID(1, 2), false), sizes);
       while (replica.state.cleaning().running() != null) {
         if (cleaner.step((from, until, bytes) -> read(replica, log, from, until), 1)
             instanceof CleanerProgress.Swept swept) {

@@ -36,9 +36,9 @@ class HostileBatchTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void a_decompression_bomb_stops_at_the_size_limit(Compression compression) {
-    GrowingBytes zeros = new GrowingBytes(80 << 20);
+    GrowingBytes zeros = new GrowingBytes(80 << 20, 0);
     zeros.advance(80 << 20);
-    GrowingBytes bomb = new GrowingBytes(0);
+    GrowingBytes bomb = new GrowingBytes(0, 0);
     CompressionCodec.of(compression).compress(zeros, bomb);
     byte[] payload = Arrays.copyOf(bomb.array(), bomb.size());
 

@@ -78,9 +78,9 @@ class ProducedBatchesTest {
   @ParameterizedTest
   @EnumSource
   void damage_inside_a_record_is_detected_although_the_checksum_matches(Compression compression) {
-    GrowingBytes records = new GrowingBytes(0);
+    GrowingBytes records = new GrowingBytes(0, 0);
     records.write(new byte[] {12, 0, 0, 0, 1, 3, 0}, 0, 7);
-    GrowingBytes packed = new GrowingBytes(0);
+    GrowingBytes packed = new GrowingBytes(0, 0);
     CompressionCodec.of(compression).compress(records, packed);
     byte[] payload = Arrays.copyOf(packed.array(), packed.size());
 

@@ -18,7 +18,7 @@ class VarintTest {
   }
 
   private static int written(long value) {
-    GrowingBytes bytes = new GrowingBytes(0);
+    GrowingBytes bytes = new GrowingBytes(0, 0);
     bytes.writeVarlong(value);
     return bytes.written();
   }

@@ -159,10 +159,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       @OptionalField List<PartitionId> loaded,
       ClockReading clock)
       implements ControllerRequest {
-    /** Of a broker without loaded standbys, which has not read its clock. */
-    public Heartbeat(int brokerId, long brokerEpoch, long metadataOffset, boolean wantShutdown) {
-      this(brokerId, brokerEpoch, metadataOffset, wantShutdown, List.of(), ClockReading.NONE);
-    }
 
     @Override
     public Access access() {

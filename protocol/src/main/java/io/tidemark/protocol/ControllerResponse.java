@@ -46,11 +46,7 @@ public sealed interface ControllerResponse extends Response {
   record BrokerRegistered(ErrorCode error, long brokerEpoch) implements ControllerResponse {}
 
   record HeartbeatAnswered(ErrorCode error, boolean fenced, boolean mayShutdown, MedianTime time)
-      implements ControllerResponse {
-    public HeartbeatAnswered(ErrorCode error, boolean fenced, boolean mayShutdown) {
-      this(error, fenced, mayShutdown, MedianTime.NONE);
-    }
-  }
+      implements ControllerResponse {}
 
   /**
    * Guarantees that no controller fences the broker for a missing heartbeat within {@code

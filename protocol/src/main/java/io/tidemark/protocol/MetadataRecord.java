@@ -38,32 +38,6 @@ public sealed interface MetadataRecord {
       @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
       implements MetadataRecord {
 
-    /** Of a broker that names no build. */
-    public BrokerRegistered(
-        int brokerId,
-        UUID incarnation,
-        UUID directoryId,
-        String address,
-        int livenessPort,
-        String rack,
-        int maxMessageBytes,
-        String kafkaAddress,
-        int clientPort) {
-      this(
-          brokerId,
-          incarnation,
-          directoryId,
-          address,
-          livenessPort,
-          rack,
-          maxMessageBytes,
-          kafkaAddress,
-          clientPort,
-          "",
-          0,
-          0);
-    }
-
     public Build build() {
       return new Build(version, minLevel, maxLevel);
     }

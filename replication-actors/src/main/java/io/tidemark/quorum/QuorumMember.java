@@ -32,10 +32,6 @@ public record QuorumMember(
     voterAddresses = List.copyOf(voterAddresses);
   }
 
-  public QuorumMember(int self, UUID directoryId, String address, List<String> voterAddresses) {
-    this(self, directoryId, address, voterAddresses, Bootstrap.TOGETHER);
-  }
-
   /** The addresses of the nodes that become voters when they first run. */
   public List<String> lateVoters() {
     return bootstrap == Bootstrap.MANUAL ? voterAddresses : List.of();

@@ -52,11 +52,7 @@ public sealed interface ReplicaInput {
    *
    * @param wallClockMs ms since the epoch, comparable with records' timestamps
    */
-  record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements ReplicaInput {
-    public CheckRetention(long wallClockMs) {
-      this(wallClockMs, false);
-    }
-  }
+  record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements ReplicaInput {}
 
   /**
    * The result of {@code ReplicaEffect.UseArchive}.

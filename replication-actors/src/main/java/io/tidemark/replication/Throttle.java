@@ -28,21 +28,6 @@ public record Throttle(
     CleanerTurn cleaning,
     TokenBucket moves,
     RetryPacer retries) {
-  public Throttle(
-      TokenBucket toFollowers,
-      TokenBucket fromLeaders,
-      CatchUpScheduler turns,
-      CatchUpScheduler nearTurns) {
-    this(
-        toFollowers,
-        fromLeaders,
-        turns,
-        nearTurns,
-        new CatchUpScheduler(1),
-        new CleanerTurn(CleanerSizes.DEFAULT),
-        new TokenBucket(0),
-        new RetryPacer());
-  }
 
   /** Returns the same limits with another turn for cleaning passes. */
   public Throttle with(CleanerTurn other) {

@@ -8,11 +8,13 @@ import io.tidemark.broker.BrokerLifecycle.Ask;
 import io.tidemark.broker.BrokerLifecycle.Phase;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RegisterBroker;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
+import io.tidemark.protocol.MedianTime;
 import io.tidemark.retry.RequestIds;
 import java.util.List;
 import java.util.UUID;
@@ -54,7 +56,7 @@ class BrokerLifecycleTest {
   void heartbeats_of_a_registered_broker_carry_its_metadata_offset() {
     register();
 
-    assertEquals(new Heartbeat(1, 5, 7, false), ask(0).request());
+    assertEquals(new Heartbeat(1, 5, 7, false, List.of(), ClockReading.NONE), ask(0).request());
     assertEquals(Phase.ALIVE, broker.phase());
   }
 
@@ -88,7 +90,7 @@ class BrokerLifecycleTest {
     Ask slow = ask(0);
     answer(ask(SECOND), new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, ""), SECOND);
 
-    answer(slow, new HeartbeatAnswered(ErrorCode.NONE, true, true), SECOND);
+    answer(slow, new HeartbeatAnswered(ErrorCode.NONE, true, true, MedianTime.NONE), SECOND);
 
     assertEquals(Phase.GONE, broker.phase());
   }
@@ -120,10 +122,10 @@ class BrokerLifecycleTest {
     broker.leave(0);
 
     Ask wanting = ask(0);
-    answer(wanting, new HeartbeatAnswered(ErrorCode.NONE, false, false), 0);
-    assertEquals(new Heartbeat(1, 5, 7, true), wanting.request());
+    answer(wanting, new HeartbeatAnswered(ErrorCode.NONE, false, false, MedianTime.NONE), 0);
+    assertEquals(new Heartbeat(1, 5, 7, true, List.of(), ClockReading.NONE), wanting.request());
     assertEquals(Phase.LEAVING, broker.phase());
-    answer(ask(SECOND), new HeartbeatAnswered(ErrorCode.NONE, true, true), SECOND);
+    answer(ask(SECOND), new HeartbeatAnswered(ErrorCode.NONE, true, true, MedianTime.NONE), SECOND);
 
     assertEquals(Phase.GONE, broker.phase());
     assertTrue(broker.due(7, 10 * SECOND).isEmpty());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataSnapshot;
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerRequest.RevokeLease;
@@ -56,7 +57,14 @@ class BrokerLivenessTest {
     for (int i = 0; i < seconds; i++) {
       controller.ask(new ConfirmSession(2, new UUID(2, 1)));
       controller.beat(2);
-      controller.ask(new Heartbeat(1, controller.epoch(1), offsetOfBroker1.getAsLong(), false));
+      controller.ask(
+          new Heartbeat(
+              1,
+              controller.epoch(1),
+              offsetOfBroker1.getAsLong(),
+              false,
+              List.of(),
+              ClockReading.NONE));
       controller.ask(new ConfirmSession(1, new UUID(1, 1)));
       controller.tickAt(controller.now + SECOND);
     }

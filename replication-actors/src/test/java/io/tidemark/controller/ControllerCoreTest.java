@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.ControllerInput.Activated;
 import io.tidemark.controller.ControllerInput.Deactivated;
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
@@ -20,6 +21,7 @@ import io.tidemark.protocol.ControllerResponse.BrokerRegistered;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.ProducerIdGiven;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
+import io.tidemark.protocol.MedianTime;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.LeaderStarted;
 import io.tidemark.protocol.PartitionId;
@@ -99,10 +101,10 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
     controller.holdCommits();
     controller.post(new InitProducerId());
-    assertEquals(new HeartbeatAnswered(ErrorCode.NONE, false, false), controller.beat(1));
+    assertEquals(answered(false, false), controller.beat(1));
     assertNull(controller.leave(1));
     assertNull(controller.leave(1), "the repeated one tells of the same record");
-    assertEquals(new HeartbeatAnswered(ErrorCode.NONE, false, false), controller.beat(2));
+    assertEquals(answered(false, false), controller.beat(2));
   }
 
   @Test
@@ -184,8 +186,7 @@ class ControllerCoreTest {
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(new InitProducerId()));
     controller.now += SECOND;
     assertEquals(
-        ErrorCode.REQUEST_TIMED_OUT,
-        controller.error(new Heartbeat(1, controller.epoch(1), 0, false)));
+        ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat(1, controller.epoch(1), 0)));
     controller.tickAt(controller.now + 2 * SECOND);
     assertEquals(false, controller.image.brokers().get(1).fenced());
   }
@@ -200,7 +201,7 @@ class ControllerCoreTest {
     }
     assertTrue(controller.image.brokers().get(1).fenced());
 
-    var heartbeat = new Heartbeat(1, controller.epoch(1), controller.image.nextOffset(), false);
+    var heartbeat = heartbeat(1, controller.epoch(1), controller.image.nextOffset());
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, controller.error(heartbeat));
     assertFalse(controller.image.brokers().get(1).fenced());
@@ -251,11 +252,10 @@ class ControllerCoreTest {
   @Test
   void heartbeats_of_unknown_and_old_incarnations_are_rejected() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    assertEquals(
-        ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(new Heartbeat(7, 0, 99, false)));
+    assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, controller.error(heartbeat(7, 0, 99)));
     long old = controller.epoch(1);
     controller.register(1, 2, true);
-    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(new Heartbeat(1, old, 99, false)));
+    assertEquals(ErrorCode.STALE_BROKER_EPOCH, controller.error(heartbeat(1, old, 99)));
   }
 
   @Test
@@ -263,12 +263,8 @@ class ControllerCoreTest {
     ControllerFixture controller = new ControllerFixture();
     controller.register(1, 1, true);
     long epoch = controller.epoch(1);
-    assertEquals(
-        new HeartbeatAnswered(ErrorCode.NONE, true, false),
-        controller.ask(new Heartbeat(1, epoch, epoch, false)));
-    assertEquals(
-        new HeartbeatAnswered(ErrorCode.NONE, false, false),
-        controller.ask(new Heartbeat(1, epoch, epoch + 1, false)));
+    assertEquals(answered(true, false), controller.ask(heartbeat(1, epoch, epoch)));
+    assertEquals(answered(false, false), controller.ask(heartbeat(1, epoch, epoch + 1)));
   }
 
   @Test
@@ -318,8 +314,7 @@ class ControllerCoreTest {
   @Test
   void a_late_heartbeat_does_not_unfence_a_dead_broker() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
-    Heartbeat underWay =
-        new Heartbeat(1, controller.epoch(1), controller.image.nextOffset(), false);
+    Heartbeat underWay = heartbeat(1, controller.epoch(1), controller.image.nextOffset());
     controller.die(1);
     controller.ask(underWay);
     assertEquals(true, controller.image.brokers().get(1).fenced());
@@ -332,7 +327,7 @@ class ControllerCoreTest {
     ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
     PartitionId partition = controller.create("orders", 3, Map.of());
     int leader = controller.state(partition).leader();
-    assertEquals(new HeartbeatAnswered(ErrorCode.NONE, false, true), controller.leave(leader));
+    assertEquals(answered(false, true), controller.leave(leader));
     assertNotEquals(leader, controller.state(partition).leader());
     assertEquals(false, controller.state(partition).isr().contains(leader));
     controller.beat(leader);
@@ -344,7 +339,7 @@ class ControllerCoreTest {
   void the_only_isr_member_may_shut_down_and_is_eligible_once_it_is_fenced() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     PartitionId partition = controller.create("orders", 1, Map.of());
-    assertEquals(new HeartbeatAnswered(ErrorCode.NONE, false, true), controller.leave(1));
+    assertEquals(answered(false, true), controller.leave(1));
     assertEquals(List.of(1), controller.state(partition).isr());
     assertEquals(1, controller.state(partition).leader());
     controller.die(1);
@@ -364,5 +359,13 @@ class ControllerCoreTest {
       assertEquals(new ProducerIdGiven(ErrorCode.NONE, id), controller.ask(new InitProducerId()));
     }
     assertEquals(3, controller.batches.size());
+  }
+
+  private static Heartbeat heartbeat(int broker, long epoch, long offset) {
+    return new Heartbeat(broker, epoch, offset, false, List.of(), ClockReading.NONE);
+  }
+
+  private static HeartbeatAnswered answered(boolean fenced, boolean mayStop) {
+    return new HeartbeatAnswered(ErrorCode.NONE, fenced, mayStop, MedianTime.NONE);
   }
 }

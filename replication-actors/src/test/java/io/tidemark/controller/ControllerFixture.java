@@ -19,6 +19,7 @@ import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.BrokerFixtures;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.BrokerDied;
@@ -278,11 +279,13 @@ public final class ControllerFixture {
   }
 
   HeartbeatAnswered beat(int id) {
-    return (HeartbeatAnswered) ask(new Heartbeat(id, epoch(id), image.nextOffset(), false));
+    return (HeartbeatAnswered)
+        ask(new Heartbeat(id, epoch(id), image.nextOffset(), false, List.of(), ClockReading.NONE));
   }
 
   public HeartbeatAnswered leave(int id) {
-    return (HeartbeatAnswered) ask(new Heartbeat(id, epoch(id), image.nextOffset(), true));
+    return (HeartbeatAnswered)
+        ask(new Heartbeat(id, epoch(id), image.nextOffset(), true, List.of(), ClockReading.NONE));
   }
 
   public void die(int id) {

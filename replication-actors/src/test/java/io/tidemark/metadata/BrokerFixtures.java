@@ -82,7 +82,18 @@ public final class BrokerFixtures {
       String rack,
       int maxMessageBytes) {
     return new BrokerRegistered(
-        id, incarnation, directoryId, address, livenessPort, rack, maxMessageBytes, "", 0);
+        id,
+        incarnation,
+        directoryId,
+        address,
+        livenessPort,
+        rack,
+        maxMessageBytes,
+        "",
+        0,
+        "",
+        0,
+        0);
   }
 
   public static RegisterBroker withoutStorage(RegisterBroker r) {

@@ -135,7 +135,9 @@ final class QuorumSimulation {
     UUID directory = new UUID(node.id, random.nextLong());
     node.disk = new SimulatedDisk();
     disks.put(directory, node.disk);
-    node.member = new QuorumMember(node.id, directory, address(node.id), voterAddresses);
+    node.member =
+        new QuorumMember(
+            node.id, directory, address(node.id), voterAddresses, QuorumMember.Bootstrap.TOGETHER);
   }
 
   Node node(int id) {
@@ -186,7 +188,13 @@ final class QuorumSimulation {
   void move(int id) {
     Node node = nodes.get(id);
     QuorumMember old = node.member;
-    node.member = new QuorumMember(id, old.directoryId(), "host" + id + ":2", old.voterAddresses());
+    node.member =
+        new QuorumMember(
+            id,
+            old.directoryId(),
+            "host" + id + ":2",
+            old.voterAddresses(),
+            QuorumMember.Bootstrap.TOGETHER);
   }
 
   void cut(int from, int to) {

@@ -40,7 +40,7 @@ class LogStartTest {
   }
 
   private void checkRetention(int replica, long wallClockMs) {
-    scenario.input(replica, new ReplicaInput.CheckRetention(wallClockMs));
+    scenario.input(replica, new ReplicaInput.CheckRetention(wallClockMs, false));
   }
 
   @Test

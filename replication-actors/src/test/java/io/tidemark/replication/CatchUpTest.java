@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.log.compaction.CleanerSizes;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.replica.ReplicaInput;
@@ -28,8 +29,7 @@ class CatchUpTest {
 
   @BeforeEach
   void committedRecords() {
-    b.throttle =
-        new Throttle(new TokenBucket(0), new TokenBucket(0), new CatchUpScheduler(1), turns);
+    b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), new CatchUpScheduler(1), turns);
     a.with(0, "1").with(0, "2").with(0, "3").withHighWatermark(3);
   }
 
@@ -173,7 +173,7 @@ class CatchUpTest {
   @Test
   void a_follower_with_a_small_lag_does_not_queue_behind_those_with_a_large_lag() {
     CatchUpScheduler far = new CatchUpScheduler(1);
-    b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
+    b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
     lead();
     fetchAndAnswer();
@@ -184,7 +184,7 @@ class CatchUpTest {
   @Test
   void a_follower_with_a_large_lag_waits_in_the_queue_for_large_lags() {
     CatchUpScheduler far = new CatchUpScheduler(1);
-    b.throttle = new Throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
+    b.throttle = throttle(new TokenBucket(0), new TokenBucket(0), far, turns);
     far.opensAt(OTHER, scenario.now());
     a.upTo(4 + CatchUp.NEAR_RECORDS, 0).withHighWatermark(4 + CatchUp.NEAR_RECORDS);
     lead();
@@ -197,7 +197,7 @@ class CatchUpTest {
   @Test
   void a_throttled_follower_keeps_its_turn() {
     TokenBucket bucket = new TokenBucket(1);
-    b.throttle = new Throttle(new TokenBucket(0), bucket, new CatchUpScheduler(1), turns);
+    b.throttle = throttle(new TokenBucket(0), bucket, new CatchUpScheduler(1), turns);
     lead();
     scenario.deliver(fetch());
     bucket.take(60, scenario.now());
@@ -317,5 +317,12 @@ class CatchUpTest {
     scenario.persisted(B);
 
     assertTrue(otherGetsTurn(), "the turn has lasted for long enough");
+  }
+
+  private static Throttle throttle(
+      TokenBucket out, TokenBucket in, CatchUpScheduler far, CatchUpScheduler near) {
+    var cleaner = new CleanerTurn(CleanerSizes.DEFAULT);
+    return new Throttle(
+        out, in, far, near, new CatchUpScheduler(1), cleaner, new TokenBucket(0), new RetryPacer());
   }
 }

@@ -120,7 +120,7 @@ class ParkedFetchTest {
 
   @Test
   void retention_reaches_the_follower_at_once() {
-    scenario.input(LEADER, new ReplicaInput.CheckRetention(Long.MAX_VALUE / 2));
+    scenario.input(LEADER, new ReplicaInput.CheckRetention(Long.MAX_VALUE / 2, false));
     scenario.pump();
 
     assertEquals(1, scenario.replica(FOLLOWER).start());

@@ -306,7 +306,7 @@ public final class ReplicaScenario {
     } else if (effect instanceof ReplicaEffect.ProposeIsr propose) {
       proposals.add(new Proposal(replica.id, propose));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
-      input(replica.id, new ReplicaInput.CheckRetention(now / ReplicaSettings.NANOS_PER_MS));
+      input(replica.id, new ReplicaInput.CheckRetention(now / ReplicaSettings.NANOS_PER_MS, false));
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       input(
           replica.id,

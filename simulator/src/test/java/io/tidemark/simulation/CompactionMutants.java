@@ -179,7 +179,12 @@ final class CompactionMutants {
     @Override
     PassPlan instead(PassPlan plan) {
       return new PassPlan(
-          plan.log(), plan.highWatermark(), plan.highWatermark(), plan.retained(), plan.salt());
+          plan.log(),
+          plan.highWatermark(),
+          plan.highWatermark(),
+          plan.retained(),
+          plan.salt(),
+          false);
     }
   }
 
@@ -213,7 +218,8 @@ final class CompactionMutants {
               .with(
                   new Transactions(
                       known.open(), HashTreePMap.empty(), List.of(), 0, known.aborted()));
-      return new PassPlan(log, plan.end(), plan.highWatermark(), plan.retained(), plan.salt());
+      return new PassPlan(
+          log, plan.end(), plan.highWatermark(), plan.retained(), plan.salt(), false);
     }
   }
 
@@ -238,7 +244,8 @@ final class CompactionMutants {
           plan.end(),
           plan.highWatermark(),
           new PassPlan.Retained(full, Long.MAX_VALUE, plan.retained().tombstones()),
-          plan.salt());
+          plan.salt(),
+          false);
     }
 
     @Override

@@ -4,12 +4,14 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.entities.lease.EndedSessions;
 import io.tidemark.entities.lease.SessionLease;
 import io.tidemark.metadata.Broker;
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.ConfirmSession;
 import io.tidemark.protocol.ControllerRequest.Heartbeat;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.protocol.ControllerResponse.SessionConfirmed;
+import java.util.List;
 
 /** How two nodes can come to do the same work. */
 final class LeaseMutants {
@@ -35,7 +37,7 @@ final class LeaseMutants {
       if (request instanceof ConfirmSession confirm) {
         Broker broker = controller.image().brokers().get(confirm.brokerId());
         long epoch = broker == null ? -1 : broker.epoch();
-        return new Heartbeat(confirm.brokerId(), epoch, 0, false);
+        return new Heartbeat(confirm.brokerId(), epoch, 0, false, List.of(), ClockReading.NONE);
       }
       return request;
     }

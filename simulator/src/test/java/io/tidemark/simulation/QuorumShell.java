@@ -60,7 +60,8 @@ final class QuorumShell implements ControllerPort, MemberDirectory {
             node.id,
             node.directory(),
             ClusterTopology.address(node.id),
-            sim.shape.voterAddresses());
+            sim.shape.voterAddresses(),
+            QuorumMember.Bootstrap.TOGETHER);
     this.core = sim.rules.quorum(member, sim.shape.quorum());
     DirectoryCheck check =
         sim.rules.directoryCheck(node.directory(), () -> node.generation, core::log, () -> image);

@@ -7,6 +7,7 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.BrokerFixtures;
+import io.tidemark.protocol.ClockReading;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.AlterPartition;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
@@ -69,7 +70,7 @@ final class RogueClient {
           case 1 -> new CreateTopic(id, "strange", 1, 1, Map.of("colour", "blue"));
           case 2 -> new CreateTopic(id, "wide", 1, UNKNOWN_BROKER, Map.of());
           case 3 -> new CreateTopic(id, exists ? known : "", 1, 1, Map.of());
-          case 4 -> new Heartbeat(UNKNOWN_BROKER, 1, 1, false);
+          case 4 -> new Heartbeat(UNKNOWN_BROKER, 1, 1, false, List.of(), ClockReading.NONE);
           case 5 ->
               BrokerFixtures.registration(
                   broker,
@@ -82,7 +83,7 @@ final class RogueClient {
                   1 << 20,
                   false,
                   List.of());
-          case 6 -> new Heartbeat(broker, random.below(3), 0, false);
+          case 6 -> new Heartbeat(broker, random.below(3), 0, false, List.of(), ClockReading.NONE);
           default -> alteration(brokers);
         };
     if (request instanceof RegisterBroker && random.happens(0.5)) {

@@ -149,6 +149,6 @@ class BrokerAllocationTest {
     return MetadataImage.EMPTY.apply(
         0,
         new MetadataRecord.BrokerRegistered(
-            id, UUID.randomUUID(), UUID.randomUUID(), address, 1, "", 1 << 20, "", 0));
+            id, UUID.randomUUID(), UUID.randomUUID(), address, 1, "", 1 << 20, "", 0, "", 0, 0));
   }
 }

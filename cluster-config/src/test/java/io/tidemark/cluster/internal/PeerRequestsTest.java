@@ -19,7 +19,7 @@ class PeerRequestsTest {
 
   private static final MetadataImage IMAGE =
       MetadataImage.EMPTY.apply(
-          0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0));
+          0, new MetadataRecord.BrokerRegistered(2, ID, ID, "second:1", 0, "", 1, "", 0, "", 0, 0));
 
   @Test
   void a_node_fetches_only_as_its_own_broker() {

@@ -78,7 +78,10 @@ class ResponseVersionsTest {
     public MetadataImage image() {
       List<Integer> both = List.of(1, 2);
       return MetadataImage.EMPTY
-          .apply(0, new BrokerRegistered(1, TOPIC, TOPIC, "a:1", 0, "rack", 1 << 20, "a:9092", 0))
+          .apply(
+              0,
+              new BrokerRegistered(
+                  1, TOPIC, TOPIC, "a:1", 0, "rack", 1 << 20, "a:9092", 0, "", 0, 0))
           .apply(1, new TopicCreated("orders", TOPIC, Map.of()))
           .apply(
               2,

@@ -60,7 +60,7 @@ class StatusTest {
       UUID uuid = new UUID(0, id);
       apply(
           new MetadataRecord.BrokerRegistered(
-              id, uuid, uuid, "n" + id + ":1", 0, "", 1 << 20, "", 0));
+              id, uuid, uuid, "n" + id + ":1", 0, "", 1 << 20, "", 0, "", 0, 0));
       apply(new MetadataRecord.BrokerUnfenced(id, image.brokers().get(id).epoch()));
       voters.add(new Voter(id, uuid, "n" + id + ":1"));
       reports(id, SOUND, WHOLE);
@@ -352,7 +352,7 @@ class StatusTest {
   void a_node_that_has_just_started_is_not_called_unreachable() {
     apply(
         new MetadataRecord.BrokerRegistered(
-            3, new UUID(7, 7), new UUID(0, 3), "n3:1", 0, "", 1 << 20, "", 0));
+            3, new UUID(7, 7), new UUID(0, 3), "n3:1", 0, "", 1 << 20, "", 0, "", 0, 0));
     peers.put(3, Peer.without(Contact.AWAITED));
     assertOnly(Kind.NODE_FENCED, "not in service yet");
   }

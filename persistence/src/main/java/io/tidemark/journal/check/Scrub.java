@@ -52,8 +52,7 @@ public final class Scrub {
   /**
    * @param rest waits for the given number of nanoseconds
    */
-  public Scrub(
-      SegmentLogs logs, SnapshotFiles snapshots, DamageListener listener, LongConsumer rest) {
+  Scrub(SegmentLogs logs, SnapshotFiles snapshots, DamageListener listener, LongConsumer rest) {
     this.logs = logs;
     this.snapshots = snapshots;
     this.listener = listener;

@@ -20,11 +20,6 @@ import java.util.UUID;
 public record PassPlan(
     LogState log, long end, long highWatermark, Retained retained, UUID salt, boolean lags) {
 
-  /** A pass up to the log's own high watermark. */
-  public PassPlan(LogState log, long end, long highWatermark, Retained retained, UUID salt) {
-    this(log, end, highWatermark, retained, salt, false);
-  }
-
   /**
    * The committed records that a pass must keep even if they are replaced or deleted.
    *

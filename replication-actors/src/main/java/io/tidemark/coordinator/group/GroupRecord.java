@@ -42,10 +42,6 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       @OptionalField int memberEpoch,
       @OptionalField List<ClassicState> classic)
       implements GroupRecord {
-    /** With native members only. */
-    public GroupChanged(int epoch, String groupId, int generation, List<Member> members) {
-      this(epoch, groupId, generation, members, 0, List.of());
-    }
 
     @Override
     public int estimatedBytes() {
@@ -72,12 +68,6 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       List<PartitionId> held,
       @OptionalField List<ConsumerState> consumer) {
     static final int PARTITION_BYTES = 32;
-
-    /** A native member. */
-    public Member(
-        String id, long joined, List<String> topics, int sessionTimeoutMs, List<PartitionId> held) {
-      this(id, joined, topics, sessionTimeoutMs, held, List.of());
-    }
 
     int estimatedBytes() {
       return 80

@@ -22,7 +22,7 @@ final class CopyLedger {
   private final boolean isExactlyOnce;
   private final Map<PartitionId, Long> next = new HashMap<>();
   private final Map<PartitionId, Long> offsets = new HashMap<>();
-  private GroupChanged group = new GroupChanged(0, "", 0, List.of());
+  private GroupChanged group = new GroupChanged(0, "", 0, List.of(), 0, List.of());
   private long changedAt;
 
   CopyLedger(GroupSimulation sim, boolean isExactlyOnce) {

@@ -28,7 +28,10 @@ class GroupRecordCodecTest {
               7,
               "billing",
               4,
-              List.of(new Member("m1", 9, List.of("orders"), 10_000, List.of(PARTITION)))),
+              List.of(
+                  new Member("m1", 9, List.of("orders"), 10_000, List.of(PARTITION), List.of())),
+              0,
+              List.of()),
           new OffsetsCommitted(7, "billing", List.of(new CommittedOffset(PARTITION, 42, 5))),
           new GroupRecord.GroupIdle(7, "billing", 1_700_000_000_000L),
           new GroupRecord.GroupExpired(7, "billing"));
@@ -107,7 +110,12 @@ class GroupRecordCodecTest {
   void the_estimate_counts_bytes_and_not_characters() {
     GroupRecord record =
         new GroupChanged(
-            7, "g", 1, List.of(new Member("m", 1, List.of("€".repeat(249)), 1_000, List.of())));
+            7,
+            "g",
+            1,
+            List.of(new Member("m", 1, List.of("€".repeat(249)), 1_000, List.of(), List.of())),
+            0,
+            List.of());
     assertTrue(GroupRecordCodec.encode(record).length <= record.estimatedBytes());
   }
 }
