@@ -64,9 +64,9 @@ public final class Effects<E, S> {
   }
 
   /**
-   * The highest version that all replicas have had; it never falls. Persist a new type of event
-   * only when this is at least the version that added its handler. It is 1 until each replica has
-   * reported a higher one.
+   * The highest version that all replicas have had; at most this code's own. Persist a new type of
+   * event only when this is at least the version that added its handler. It is 1 until each replica
+   * has reported a higher one.
    */
   public int version() {
     return context.version();

@@ -5,6 +5,7 @@ import io.tidemark.client.internal.SessionClient;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineReply;
+import io.tidemark.machine.core.Thrown;
 import io.tidemark.machine.internal.TypeLogic;
 import io.tidemark.protocol.SessionRequest.Kind;
 import java.nio.ByteBuffer;
@@ -57,7 +58,8 @@ final class MachineCalls {
     try {
       body = new MachineCall(call.id(), call.key(), logic.encodeCall(call.message())).encode();
     } catch (RuntimeException e) {
-      result.completeExceptionally(failure(call, ErrorCode.HANDLER_FAILED, false, e.toString()));
+      result.completeExceptionally(
+          failure(call, ErrorCode.HANDLER_FAILED, false, e.toString()).initCause(e));
       return;
     }
     client.call(
@@ -89,12 +91,15 @@ final class MachineCalls {
         R value = (R) logic.decodeReply(call.message(), reply.value());
         result.complete(new Reply<>(value, bytes, position));
       } else {
-        result.completeExceptionally(failure(call, reply.error(), false, reply.reason()));
+        result.completeExceptionally(
+            failure(call, reply.error(), false, reply.reason())
+                .initCause(Thrown.toException(reply.thrown())));
       }
     } catch (Exception | LinkageError e) {
       boolean hasRun = call.kind() == Kind.COMMANDS;
       result.completeExceptionally(
-          failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e));
+          failure(call, ErrorCode.HANDLER_FAILED, hasRun, "its reply cannot be read: " + e)
+              .initCause(e));
     }
   }
 

@@ -16,11 +16,31 @@ import java.util.List;
 public record StreamLink(long previous, long number) {
   public static final String NAME = "tidemark.link";
 
+  private static final ByteBuffer NO_FIELDS = ByteBuffer.allocate(0);
+
   public Header header() {
-    ByteBuffer value = ByteBuffer.allocate(2 * Varint.MAX_LONG_BYTES);
+    return header(NO_FIELDS);
+  }
+
+  /** With further fields of the stream's owner. */
+  public Header header(ByteBuffer laterFields) {
+    ByteBuffer value = ByteBuffer.allocate(2 * Varint.MAX_LONG_BYTES + laterFields.remaining());
     Varint.put(value, previous);
     Varint.put(value, number);
-    return new Header(NAME, value.flip());
+    return new Header(NAME, value.put(laterFields.duplicate()).flip());
+  }
+
+  /** The bytes behind the link; none without one. */
+  public static ByteBuffer laterFields(List<Header> headers) {
+    for (Header header : headers) {
+      if (header.key().equals(NAME)) {
+        FieldReader in = new FieldReader(header.value());
+        in.number();
+        in.number();
+        return in.rest();
+      }
+    }
+    return NO_FIELDS;
   }
 
   /** Returns null without such a header, or if it is too short. Later fields are skipped. */

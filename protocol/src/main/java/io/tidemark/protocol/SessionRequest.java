@@ -45,7 +45,9 @@ public record SessionRequest(
     /** One linearizable query, whose answer waits for a change at or above the position. */
     WATCH('w'),
     /** A replica reports the version of its code to the leader (M17). */
-    VERSION('v');
+    VERSION('v'),
+    /** One question of another replica's state, which waits for the position (M15). */
+    PEER('p');
 
     private final byte code;
 
@@ -81,7 +83,7 @@ public record SessionRequest(
     return switch (kind) {
       case OPEN, COMMANDS -> Access.topic(Operation.WRITE, topic);
       case READ, READ_LOCAL, WATCH -> Access.topic(Operation.READ, topic);
-      case VERSION -> Access.CLUSTER_ACTION;
+      case VERSION, PEER -> Access.CLUSTER_ACTION;
     };
   }
 

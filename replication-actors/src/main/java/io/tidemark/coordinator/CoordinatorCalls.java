@@ -62,6 +62,13 @@ public final class CoordinatorCalls {
     effects.add(new CoordinatorRuntimeEffect.Send(id, self, request));
   }
 
+  /** Asks one broker's replica, whether it leads or not. A lost message ends in a time-out. */
+  public <A extends ReplicaResponse> void askOnce(
+      int broker, ReplicaRequest<A> request, Consumer<A> answer) {
+    long id = calls.add(new Question(request, ofAny(answer), null), now + TIMEOUT_NANOS).id();
+    effects.add(new CoordinatorRuntimeEffect.Send(id, broker, request));
+  }
+
   /**
    * Asks the controller, a partition's leader or another coordinator. It must be safe to repeat.
    */

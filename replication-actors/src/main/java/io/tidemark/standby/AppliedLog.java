@@ -5,8 +5,10 @@ import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
+import io.tidemark.protocol.SessionRequest;
 import io.tidemark.record.CorruptRecordException;
 import io.tidemark.record.Record;
 import io.tidemark.record.RecordBatch;
@@ -247,6 +249,27 @@ final class AppliedLog implements StateHost {
   @Override
   public <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer) {
     calls.askLog(request, whileInUse(answer));
+  }
+
+  @Override
+  public List<Integer> peers() {
+    return calls.image.partition(partition).replicas().stream()
+        .filter(it -> it != calls.self)
+        .toList();
+  }
+
+  @Override
+  public void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer) {
+    ByteBuffer one = Parts.join(List.of(question));
+    calls.askOnce(
+        broker,
+        new SessionRequest(partition, SessionRequest.Kind.PEER, 0, 0, 0, applied, one),
+        whileInUse(response -> Parts.split(response.replies()).forEach(answer)));
+  }
+
+  @Override
+  public int version() {
+    return runtime.version;
   }
 
   @Override

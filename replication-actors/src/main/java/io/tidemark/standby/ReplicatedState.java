@@ -42,7 +42,8 @@ public interface ReplicatedState {
    * @param command bytes from a client, which may be invalid
    * @return the reply; with the records at most {@link StateHost#maxBytes}. Null if nothing was
    *     done, because the command must wait for {@link StateHost#askLog} or {@link
-   *     StateHost#offload}. The runtime then calls again, and the session's later commands wait
+   *     StateHost#offload}, or for another leader. The runtime then calls again, and the session's
+   *     later commands wait
    */
   ByteBuffer command(ByteBuffer command);
 
@@ -67,6 +68,11 @@ public interface ReplicatedState {
   default Runnable watch(ByteBuffer query, long offset, Runnable changed) {
     changed.run();
     return () -> {};
+  }
+
+  /** Answers {@link StateHost#askPeer} of another replica, in the same way as a query. */
+  default void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+    answer.accept(null);
   }
 
   /** Called every second, and on a leader every 50 ms while it is in use or {@link #isDueSoon}. */

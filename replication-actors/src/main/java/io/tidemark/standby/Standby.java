@@ -146,7 +146,10 @@ public final class Standby implements CoordinatorCore {
     if (problem != null) {
       answer.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, problem));
     } else if (log != null
-        && (kind == Kind.READ || kind == Kind.READ_LOCAL || kind == Kind.WATCH)) {
+        && (kind == Kind.READ
+            || kind == Kind.READ_LOCAL
+            || kind == Kind.WATCH
+            || kind == Kind.PEER)) {
       reads.asked(request, answer::accept);
     } else if (leader != null) {
       leader.asked(request, answer::accept);

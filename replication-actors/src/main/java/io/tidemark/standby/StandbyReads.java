@@ -80,7 +80,8 @@ final class StandbyReads {
       Read read = new Read(request, answer, calls.now);
       open.add(read);
       openBytes += request.calls().remaining();
-      (request.kind() == Kind.READ_LOCAL ? behind : unconfirmed).add(read);
+      boolean isLocal = request.kind() == Kind.READ_LOCAL || request.kind() == Kind.PEER;
+      (isLocal ? behind : unconfirmed).add(read);
     }
   }
 
@@ -136,6 +137,8 @@ final class StandbyReads {
       int index = i;
       if (read.answerBytes > log.maxBytes() && i > 0) {
         answered(read, index, null);
+      } else if (read.request.kind() == Kind.PEER) {
+        log.state.askedByPeer(read.queries.get(i).duplicate(), it -> answered(read, index, it));
       } else {
         log.state.query(read.queries.get(i).duplicate(), it -> answered(read, index, it));
       }

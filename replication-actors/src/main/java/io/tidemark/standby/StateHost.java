@@ -4,6 +4,7 @@ import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -32,6 +33,19 @@ public interface StateHost {
    * @param answer gets exactly one answer on the state's thread, unless the state was replaced
    */
   <A extends ReplicaResponse> void askLog(ReplicaRequest<A> request, Consumer<A> answer);
+
+  /** The brokers with the partition's other replicas. */
+  List<Integer> peers();
+
+  /**
+   * Asks the state of another replica, when that has applied as much as this one.
+   *
+   * @param answer runs on the state's thread, or never: the question is not repeated
+   */
+  void askPeer(int broker, ByteBuffer question, Consumer<ByteBuffer> answer);
+
+  /** The highest version that all replicas have had (M17). */
+  int version();
 
   /**
    * Runs work on another thread, where it may block.

@@ -190,6 +190,15 @@ final class BrokerShell {
     return standbys.get(partition);
   }
 
+  void restartStandbys(String topic) {
+    for (PartitionId id : standbySet.image().partitionsOf(topic)) {
+      if (standbys.containsKey(id)) {
+        standbys.put(id, new StandbyShell(this, id)).runtime.stop();
+        standbys.get(id).runtime.imageChanged(standbySet.image());
+      }
+    }
+  }
+
   void controllerMoved(int leader, boolean reachable) {
     controller = leader;
     give(new BrokerInput.ControllerMoved(leader, reachable));

@@ -85,6 +85,7 @@ final class ExpectedCoverage {
       case ENDLESS -> EndlessFault.COVERAGE;
       case HOSTILE -> hostile();
       case JOURNAL -> List.of(JOURNAL.split(" "));
+      case RELEASES -> List.of("release-deployed", "release-rolled-back", "machine-unreadable");
       case MACHINES -> List.of(MACHINES.split(" "));
       case UPGRADES -> Upgrades.COVERAGE;
       case OPERATIONS -> OperationFaults.COVERAGE;

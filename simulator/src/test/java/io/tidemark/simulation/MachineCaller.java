@@ -101,6 +101,13 @@ final class MachineCaller implements SessionCore.Port {
                 timer + " " + random.below(400));
         case 10 -> command(id, random.oneOf(List.of("cancel", "clear", "throw")), timer);
         case 11 -> command(id, "once", " k" + random.below(3) + " " + random.below(2));
+        case 12 ->
+            command(
+                id,
+                sim.mix.has(Trait.RELEASES)
+                    ? random.oneOf(List.of("new", "guarded", "add", "clear"))
+                    : "add",
+                "");
         default -> command(id, "add", "");
       }
     }

@@ -438,6 +438,30 @@ final class MachineMutants {
     }
   }
 
+  /** Release 1 takes a new event for an old one, and drops the marks from a snapshot. */
+  static final class UnreadableIgnored extends Rules {
+    @Override
+    ReplicatedState state(ReplicatedState right) {
+      return right.version() > 1
+          ? right
+          : new Wrapped(right) {
+            @Override
+            public void apply(Record it, Object attachment) {
+              ByteBuffer value = it.value();
+              if (value != null && it.key().get(it.key().position()) != 0) {
+                String all = TagMachine.text(new Payload("", value));
+                value =
+                    TagMachine.payload(all.replace("new ", "add ").replace(TagMachine.MARK, ""))
+                        .bytes();
+              }
+              super.apply(
+                  new Record(it.offset(), it.timestamp(), it.key(), value, it.headers()),
+                  attachment);
+            }
+          };
+    }
+  }
+
   /** A new leader has only the timers that it has started itself. */
   static final class TimersNotRestarted extends Rules {
     @Override

@@ -537,9 +537,9 @@ class MachineScenariosTest {
     sim.machines.until(() -> leader() != old);
     await(caller.command(ID, "new", ""));
     pass(1_000);
-    assertTrue(statusOn(old).problems().get(ID).contains("no handler for this event"));
+    assertTrue(statusOn(old).problems().get(ID).contains("only version 2"));
     assertEquals(
-        "a1,a2,", await(sim.machines.newCaller('r', old.id).read(Kind.READ_LOCAL, ID)).reply);
+        "a1,a2!,", await(sim.machines.newCaller('r', old.id).read(Kind.READ_LOCAL, ID)).reply);
 
     // The controller prefers the other follower, and has no choice when that hands over, too.
     Node first = leader();
@@ -558,7 +558,98 @@ class MachineScenariosTest {
     assertEquals(ErrorCode.MACHINE_UNAVAILABLE, failed.error);
     assertEquals("a4,", await(caller.command("m1", "add", "")).reply);
     upgrade(old);
-    assertEquals("a1,a2,a5,", await(caller.command(ID, "add", "")).reply);
+    assertEquals("a1,a2!,a5,", await(caller.command(ID, "add", "")).reply);
+  }
+
+  private Node replica(int index) {
+    return sim.node(state().replicas().get(index));
+  }
+
+  private void rollBack(Node node) {
+    sim.machines.versions.put(node.id, 1);
+    restart(node);
+  }
+
+  private void assertLeaderStays() {
+    int epoch = state().leaderEpoch();
+    pass(15_000);
+    assertEquals(epoch, state().leaderEpoch());
+  }
+
+  @Test
+  void a_command_that_the_leader_cannot_read_moves_the_lead_once_to_the_replica_that_can() {
+    start();
+    upgrade(replica(2));
+    int epoch = state().leaderEpoch();
+
+    Call newer = caller.command(ID, "new", "");
+    caller.command(ID, "clear", "");
+
+    assertEquals("a1,a2!,", await(newer).reply);
+    assertEquals(replica(2), leader());
+    assertEquals(epoch + 1, state().leaderEpoch());
+    assertLeaderStays();
+  }
+
+  @Test
+  void a_command_that_no_replica_can_read_fails_at_once_and_a_dead_replica_delays_only_the_first() {
+    start();
+    int epoch = state().leaderEpoch();
+    long began = sim.now;
+    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
+    assertTrue(sim.now - began < 200 * MS);
+
+    follower().crash();
+    await(caller.command(ID, "new", ""));
+    began = sim.now;
+
+    assertEquals(ErrorCode.HANDLER_FAILED, await(caller.command(ID, "new", "")).error);
+    assertTrue(sim.now - began < 200 * MS);
+    assertEquals(epoch, state().leaderEpoch());
+  }
+
+  @Test
+  void an_old_leader_that_loads_an_unreadable_machine_hands_over_while_the_calls_wait() {
+    start(Mutant.NONE, machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
+    await(caller.command("m1", "add", ""));
+    upgrade(replica(1));
+    upgrade(replica(2));
+    await(caller.command(ID, "new", ""));
+    // The machine leaves the heap before the new event, so the restarted node does not see that.
+    restart(replica(0));
+    sim.machines.until(() -> leader() == replica(0));
+    assertEquals(0, statusOn(replica(0)).unavailable());
+
+    Call read = sim.machines.newCaller('r', -1).read(Kind.READ, ID);
+
+    assertEquals("a1,a3!,a4,", await(caller.command(ID, "add", "")).reply);
+    assertTrue(await(read).reply.startsWith("a1,a3!,"));
+    await(caller.command("m1", "add", ""));
+    assertLeaderStays();
+    assertEquals(1, statusOn(replica(0)).unavailable());
+    sim.nodes().forEach(this::upgrade);
+  }
+
+  @Test
+  void a_node_that_is_rolled_back_leads_only_when_all_are_and_then_only_the_new_machine_fails() {
+    start();
+    sim.nodes().forEach(this::upgrade);
+    rollBack(replica(0));
+    assertNotEquals(replica(0), leader());
+    assertLeaderStays();
+    await(caller.command(ID, "guarded", ""));
+
+    rollBack(replica(1));
+    rollBack(replica(2));
+    sim.machines.until(() -> leader() == replica(0));
+
+    assertEquals(ErrorCode.MACHINE_UNAVAILABLE, await(caller.command(ID, "clear", "")).error);
+    assertEquals(TagMachine.REJECTED, await(caller.command("m1", "guarded", "")).reply);
+    assertEquals("a5,", await(caller.command("m1", "add", "")).reply);
+    assertLeaderStays();
+    upgrade(replica(2));
+    assertEquals("a1,a2!,a6,", await(caller.command(ID, "add", "")).reply);
+    sim.nodes().forEach(this::upgrade);
   }
 
   @Test
@@ -568,13 +659,13 @@ class MachineScenariosTest {
     assertTrue(await(caller.command(ID, "guarded", "")).reply.startsWith(TagMachine.REJECTED));
 
     upgrade(sim.node(3));
-    assertEquals("a1,a3,", await(caller.command(ID, "guarded", "")).reply);
+    assertEquals("a1,a3!,", await(caller.command(ID, "guarded", "")).reply);
 
     sim.nodes().forEach(this::clean);
     follower().crash();
     leader().crash();
     sim.nodes().stream().filter(it -> !it.isUp()).forEach(Node::start);
-    assertEquals("a1,a3,a4,", await(caller.command(ID, "guarded", "")).reply);
+    assertEquals("a1,a3!,a4!,", await(caller.command(ID, "guarded", "")).reply);
   }
 
   @Test

@@ -107,7 +107,7 @@ final class MachineWatch implements Workload {
     return state != null && state.leader() >= 0;
   }
 
-  /** Invariant 43, for replicas with the same code. */
+  /** Invariant 43. */
   void ticked(Node node, StandbyStatus status) {
     MachinesStatus machines = (MachinesStatus) status.state();
     if (machines.divergences() > 0) {
@@ -119,6 +119,9 @@ final class MachineWatch implements Workload {
     }
     if (machines.parked() > 0) {
       sim.coverage.count("timer-parked");
+    }
+    if (machines.unavailable() > 0) {
+      sim.coverage.count("machine-unreadable");
     }
     if (machines.inMemory() < machines.machines()) {
       sim.coverage.count("machine-evicted");

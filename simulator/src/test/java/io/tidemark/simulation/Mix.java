@@ -39,6 +39,7 @@ record Mix(int steps, int faults, Rates rates, Set<Trait> traits) {
     CLIENTS.forEach(it -> add(traits, random.happens(0.2), it));
     add(traits, random.happens(0.2), Trait.LEASES);
     add(traits, random.happens(0.15), Trait.UPGRADES);
+    add(traits, traits.contains(Trait.MACHINES) && random.happens(0.4), Trait.RELEASES);
     // Operations have their own node that stays dead, and need short time-outs to replace it.
     add(traits, random.happens(0.4), random.happens(0.6) ? Trait.OPERATIONS : Trait.ENDLESS);
     int steps = 1_500 + 1_200 * traits.size();

@@ -163,6 +163,8 @@ enum Mutant {
   UNCOMMITTED_STATE_KEPT(MachineMutants.UncommittedStateKept::new, Profile.MACHINES),
   /** A query sees uncommitted states. */
   READ_SEES_UNCOMMITTED(MachineMutants.ReadSeesUncommitted::new, Profile.MACHINES),
+  /** Older code ignores the part of a machine that it cannot read. */
+  UNREADABLE_IGNORED(MachineMutants.UnreadableIgnored::new, Profile.RELEASES),
   /** A new leader lacks the timers. */
   TIMERS_NOT_RESTARTED(MachineMutants.TimersNotRestarted::new, Profile.MACHINES),
   /** A timer whose command fails is deleted. */

@@ -33,6 +33,8 @@ enum Profile {
       Trait.ARCHIVE,
       Trait.BACKUP),
   MACHINES(7_000, 12, Rates.USUAL, Trait.ODD, Trait.MACHINES),
+  /** Machines whose application is deployed and rolled back. */
+  RELEASES(9_000, 4, Rates.USUAL, Trait.MACHINES, Trait.RELEASES),
   JOURNAL(7_000, 12, Rates.USUAL, Trait.ODD, Trait.JOURNAL),
   OPERATIONS(7_000, 22, Rates.USUAL, Trait.ODD, Trait.RECORDS, Trait.OPERATIONS),
   UPGRADES(3_000, 10, Rates.USUAL, Trait.ODD, Trait.RECORDS, Trait.UPGRADES),

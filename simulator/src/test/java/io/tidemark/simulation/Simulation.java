@@ -122,6 +122,7 @@ final class Simulation {
     add(Trait.RECORDS, new RecordClients(this));
     add(Trait.TRANSACTIONS, transactions);
     add(Trait.MACHINES, machines);
+    add(Trait.RELEASES, new Releases(this));
     add(Trait.JOURNAL, journal);
     if (mix.rewritesLogs()) {
       workloads.add(compaction);

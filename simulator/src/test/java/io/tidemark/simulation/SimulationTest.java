@@ -77,6 +77,7 @@ class SimulationTest {
             Profile.DISKS,
             Profile.TRANSACTIONS,
             Profile.MACHINES,
+            Profile.RELEASES,
             Profile.JOURNAL,
             Profile.BACKUP,
             Profile.COMPACTION,

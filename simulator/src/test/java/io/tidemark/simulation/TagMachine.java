@@ -3,16 +3,19 @@ package io.tidemark.simulation;
 import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.UnreadableException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
  * The machine of the simulator. Its state lists the tags of its events, so that each state shows
  * which commands have run, and in which order. A command is a verb, a tag, and perhaps arguments.
- * Only version 2 knows the event of the verb "new".
+ * Only version 2 knows the verb "new", and the mark that it leaves in the state.
  */
 record TagMachine(MachineSettings settings) implements MachineLogic<String> {
   static final String REJECTED = "rejected in ";
+
+  static final String MARK = "!";
 
   static Payload payload(String text) {
     return new Payload("text", StandardCharsets.UTF_8.encode(text));
@@ -28,7 +31,9 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
   }
 
   static String after(String state, String event) {
-    return event.startsWith("clear") ? "" : state + event.split(" ")[1] + ",";
+    return event.startsWith("clear")
+        ? ""
+        : state + event.split(" ")[1] + (event.startsWith("new") ? MARK + "," : ",");
   }
 
   @Override
@@ -42,8 +47,21 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
   }
 
   @Override
+  public String decodeCall(Payload call) {
+    return read(call);
+  }
+
+  private String read(Payload payload) {
+    String text = text(payload);
+    if (settings.version() < 2 && (text.startsWith("new ") || text.contains(MARK))) {
+      throw new UnreadableException("only version 2 can read " + text);
+    }
+    return text;
+  }
+
+  @Override
   public Decision<String> decide(String state, Payload command, Context context) {
-    String[] words = text(command).split(" ");
+    String[] words = read(command).split(" ");
     return switch (words[0]) {
       case "try" -> rejects(state) ? reject(state) : persist(List.of(command), List.of());
       case "guarded" ->
@@ -98,10 +116,7 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
 
   @Override
   public String apply(String state, Payload event) {
-    if (text(event).startsWith("new") && settings.version() < 2) {
-      throw new IllegalArgumentException("no handler for this event");
-    }
-    return after(state, text(event));
+    return after(state, read(event));
   }
 
   @Override
@@ -116,7 +131,7 @@ record TagMachine(MachineSettings settings) implements MachineLogic<String> {
 
   @Override
   public String restore(Payload snapshot) {
-    return text(snapshot);
+    return read(snapshot);
   }
 
   @Override

@@ -14,6 +14,8 @@ enum Trait {
   LEASES,
   /** An operator deploys two builds and raises the feature level. */
   UPGRADES,
+  /** The application with the machines has two {@link Releases}. */
+  RELEASES,
 
   /** The clients' topics are compacted, unless they are tiered. */
   COMPACTION,

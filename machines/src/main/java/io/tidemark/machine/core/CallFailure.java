@@ -2,15 +2,42 @@ package io.tidemark.machine.core;
 
 import io.tidemark.common.ErrorCode;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** A call or a record has failed. That concerns only its machine (M14, M15). */
 final class CallFailure extends RuntimeException {
   final ErrorCode error;
 
+  /** What this replica lacks for the call; null if it would fail on each one. */
+  final transient Need need;
+
+  private final transient List<Thrown> thrown;
+
   CallFailure(ErrorCode error, String reason) {
+    this(error, reason, null, List.of());
+  }
+
+  CallFailure(ErrorCode error, String reason, Need need, List<Thrown> thrown) {
     super(reason, null, false, false);
     this.error = error;
+    this.need = need;
+    this.thrown = thrown;
+  }
+
+  /** The same failure of a command or a query. It has a need if this code cannot read that. */
+  CallFailure of(Payload call, MachineLogic<?> logic) {
+    return canRead(logic, call)
+        ? this
+        : new CallFailure(error, getMessage(), new Need.Call(call.copy()), thrown);
+  }
+
+  static boolean canRead(MachineLogic<?> logic, Payload call) {
+    try {
+      return guarded(() -> logic.decodeCall(call)) != null;
+    } catch (CallFailure e) {
+      return false;
+    }
   }
 
   /** Runs the application's code. Akka would end the JVM for some of these errors. */
@@ -19,10 +46,12 @@ final class CallFailure extends RuntimeException {
       return code.get();
     } catch (CallFailure e) {
       throw e;
+    } catch (UnreadableException e) {
+      throw new CallFailure(ErrorCode.HANDLER_FAILED, e.getMessage());
     } catch (Exception | AssertionError | LinkageError | StackOverflowError e) {
-      StackTraceElement[] trace = e.getStackTrace();
-      throw new CallFailure(
-          ErrorCode.HANDLER_FAILED, e + (trace.length == 0 ? "" : " at " + trace[0]));
+      List<Thrown> chain = Thrown.chainOf(e);
+      String root = chain.size() == 1 ? "" : "; caused by " + chain.get(chain.size() - 1).summary();
+      throw new CallFailure(ErrorCode.HANDLER_FAILED, chain.get(0).summary() + root, null, chain);
     }
   }
 
@@ -35,6 +64,6 @@ final class CallFailure extends RuntimeException {
   }
 
   ByteBuffer reply() {
-    return MachineReply.failed(error, getMessage());
+    return MachineReply.failed(error, getMessage(), thrown);
   }
 }

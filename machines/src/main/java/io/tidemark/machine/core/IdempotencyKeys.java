@@ -87,7 +87,7 @@ final class IdempotencyKeys {
       return null;
     }
     Payload first = use.command();
-    if (first != null && CallFailure.guarded(() -> logic.isSameCommand(first, call.message()))) {
+    if (first != null && isSame(first, call.message())) {
       return kept.reply();
     }
     throw new CallFailure(
@@ -98,6 +98,14 @@ final class IdempotencyKeys {
                 first == null
                     ? "it was too large to keep, so its bytes must be equal"
                     : first.type()));
+  }
+
+  private boolean isSame(Payload first, Payload again) {
+    try {
+      return CallFailure.guarded(() -> logic.isSameCommand(first, again));
+    } catch (CallFailure e) {
+      throw e.of(first, logic).of(again, logic);
+    }
   }
 
   void requireRoom() {

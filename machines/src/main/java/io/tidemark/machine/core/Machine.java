@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Computes one machine's committed state from its records. After a missing record or a failed event
- * it has no state, until its next snapshot (M15).
+ * Computes one machine's committed state from its records. After a missing record, a failed event,
+ * or another result than the leader's, it has no state, until its next snapshot (M15).
  */
 final class Machine<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */
@@ -29,17 +29,22 @@ final class Machine<S> {
   }
 
   /** A snapshot without its last chunk, and the events since its beginning. */
-  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Payload> events) {}
+  private record Pending<S>(MachineState<S> begin, List<ByteBuffer> chunks, List<Event> events) {}
+
+  private record Event(Payload payload, MachineRecords.Check check, long offset) {}
 
   private final MachineLogic<S> logic;
+  private final SharedEmpty<S> empty;
   private MachineState<S> tip;
 
   /** Null while it has a state. */
   private String fault;
 
+  private boolean hasDiverged;
   private Pending<S> pending;
 
-  Machine(MachineLogic<S> logic, MachineState<S> tip) {
+  Machine(MachineLogic<S> logic, SharedEmpty<S> empty, MachineState<S> tip) {
+    this.empty = empty;
     this.logic = logic;
     this.tip = tip;
   }
@@ -52,10 +57,16 @@ final class Machine<S> {
     return fault;
   }
 
+  /** Whether the fault is a result that differs from the leader's. */
+  boolean hasDiverged() {
+    return hasDiverged;
+  }
+
   /** Takes the state that this replica has computed as the leader. */
   void set(MachineState<S> committed) {
     tip = committed;
     fault = null;
+    hasDiverged = false;
     pending = null;
   }
 
@@ -68,7 +79,7 @@ final class Machine<S> {
   Snapshot<S> apply(Record record) {
     StreamLink link = StreamLink.in(record.headers());
     if (link.previous() < 0) {
-      set(MachineState.empty(tip.id(), logic.empty()));
+      set(empty.of(tip.id()));
     } else if (link.previous() != tip.offset()) {
       pending = null;
       fail("its record at offset %d is missing".formatted(link.previous()));
@@ -76,24 +87,38 @@ final class Machine<S> {
     Snapshot<S> toCompare = null;
     Payload event = MachineRecords.eventOf(record.value(), record.headers());
     if (event == null) {
+      tip = tip.with(record.offset(), link.number(), tip.state());
       toCompare = applyPart(MachineRecords.partOf(record.headers()), record);
     } else {
+      MachineRecords.Check check = MachineRecords.checkOf(record.headers());
       if (pending != null) {
-        pending.events().add(event.copy());
+        pending.events().add(new Event(event.copy(), check, record.offset()));
       }
-      applyEvent(event, record.offset());
+      applyEvent(event, check, record.offset());
     }
     tip = tip.with(record.offset(), link.number(), tip.state());
     return toCompare;
   }
 
-  private void applyEvent(Payload event, long offset) {
-    S before = tip.state();
+  private void applyEvent(Payload event, MachineRecords.Check check, long offset) {
+    if (fault != null) {
+      return;
+    }
     try {
-      S after = before == null ? null : CallFailure.guarded(() -> logic.apply(before, event));
-      tip = tip.afterEvent(offset, event, after);
+      tip =
+          CallFailure.guarded(() -> tip.afterEvent(offset, event, logic.apply(tip.state(), event)));
     } catch (CallFailure e) {
       fail("its event %s at offset %d failed: %s".formatted(event.type(), offset, e.getMessage()));
+      return;
+    }
+    if (check.version() != logic.settings().version()) {
+      tip = tip.withOtherVersion(check.version());
+    } else if (check.fingerprint() != tip.fingerprint()) {
+      hasDiverged = true;
+      fail(
+          "its state after the event %s at offset %d differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %d with withVersion"
+              .formatted(
+                  event.type(), offset, tip.state().getClass().getSimpleName(), check.version()));
     }
   }
 
@@ -116,16 +141,21 @@ final class Machine<S> {
     Pending<S> all = pending;
     pending = null;
     Snapshot<S> snapshot = new Snapshot<>(all.begin().state(), type, all.chunks());
-    if (fault == null) {
+    // Other code may compute another state. Its snapshot counts, as it does after a restart.
+    if (fault == null && tip.otherVersion() == 0) {
       tip = tip.withSizes(tip.eventBytes() - all.begin().eventBytes(), snapshot.bytes());
       return snapshot;
     }
     try {
       S state = CallFailure.guarded(() -> logic.restore(snapshot.payload()));
-      set(new MachineState<>(tip.id(), offset, 0, state, 0, snapshot.bytes()));
-      all.events().forEach(event -> applyEvent(event, offset));
+      set(
+          MachineState.of(tip.id(), offset, all.begin().number(), state)
+              .withSizes(0, snapshot.bytes()));
+      all.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
     } catch (CallFailure e) {
-      fault = "its snapshot at offset %d cannot be read: %s".formatted(offset, e.getMessage());
+      fault = null;
+      hasDiverged = false;
+      fail("its snapshot at offset %d cannot be read: %s".formatted(offset, e.getMessage()));
     }
     return null;
   }

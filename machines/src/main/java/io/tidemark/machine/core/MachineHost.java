@@ -9,6 +9,7 @@ import io.tidemark.standby.StateLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -33,6 +34,7 @@ public final class MachineHost<S> implements ReplicatedState {
   private final StateHost host;
   private final MachineProblems problems;
   private final MachineStore<S> store;
+  private final Succession succession;
   private final Stopwatch stopwatch;
   private final MachineTimers timers;
   private final IdempotencyKeys keys;
@@ -54,6 +56,7 @@ public final class MachineHost<S> implements ReplicatedState {
     this.host = host;
     this.problems = new MachineProblems(host);
     this.store = new MachineStore<>(logic, host, problems, salt);
+    this.succession = new Succession(logic, host, store, problems);
     this.stopwatch = new Stopwatch(host);
     this.timers = new MachineTimers(stopwatch);
     this.keys = new IdempotencyKeys(logic, host, stopwatch);
@@ -89,6 +92,7 @@ public final class MachineHost<S> implements ReplicatedState {
     log = leadersLog;
     writer = new MachineWriter<>(logic, host, log, problems);
     store.setLeading(true);
+    succession.lead(id -> Optional.ofNullable(newest(id)).ifPresent(writer::repair));
     stopwatch.setLeading(true);
     due = new DueTimers(host, log, stopwatch, this::fire);
     timers.scheduleAll(due);
@@ -101,6 +105,7 @@ public final class MachineHost<S> implements ReplicatedState {
     writer = null;
     log = null;
     store.setLeading(false);
+    succession.stepDown();
     stopwatch.setLeading(false);
     due.close();
     due = null;
@@ -131,9 +136,12 @@ public final class MachineHost<S> implements ReplicatedState {
       if (full != null) {
         throw new CallFailure(ErrorCode.DISK_FULL, full);
       }
-      MachineState<S> tip = newest(call.id());
+      MachineState<S> tip = succession.holds(call) ? null : newest(call.id());
       return tip == null ? null : run(tip, call.message(), null, key);
     } catch (CallFailure e) {
+      if (succession.seek(e)) {
+        return null;
+      }
       commands++;
       failedCommands++;
       return e.reply();
@@ -143,6 +151,10 @@ public final class MachineHost<S> implements ReplicatedState {
   /** Starts to load the machine, and returns null, if it is not in the heap. */
   private MachineState<S> newest(String id) {
     MachineState<S> tip = writer.find(id);
+    if (tip != null && store.isSpoiled(tip)) {
+      // It can be loaded when its records are committed.
+      return null;
+    }
     tip = tip == null ? store.find(id) : tip;
     if (tip == null) {
       store.load(id, null);
@@ -164,10 +176,7 @@ public final class MachineHost<S> implements ReplicatedState {
    * @param key of the command's idempotency key; or null
    */
   private ByteBuffer run(MachineState<S> tip, Payload command, TimerRecord fired, ByteBuffer key) {
-    if (tip.state() == null) {
-      throw store.unavailable(tip.id());
-    }
-    Outcome<S> outcome = CallFailure.guarded(() -> decide(tip, command));
+    Outcome<S> outcome = store.handle(tip, command, () -> decide(tip, command));
     List<TimerRecord> changes = outcome.timers();
     if (fired != null) {
       changes.add(0, fired);
@@ -183,7 +192,7 @@ public final class MachineHost<S> implements ReplicatedState {
       room = keys.append(key, command, outcome.reply(), room, log);
     }
     if (outcome.isEmpty()) {
-      writer.appendDeletion(tip.id());
+      writer.appendDeletion(store.empty.of(tip.id()));
     } else if (!outcome.events().isEmpty()) {
       writer.snapshotIfDue(after, room);
     }
@@ -197,7 +206,7 @@ public final class MachineHost<S> implements ReplicatedState {
    */
   private record Outcome<S>(
       List<Payload> events,
-      List<S> states,
+      List<MachineState<S>> states,
       boolean isEmpty,
       List<TimerRecord> timers,
       ByteBuffer reply) {}
@@ -205,21 +214,27 @@ public final class MachineHost<S> implements ReplicatedState {
   /** The leader applies the serialized events, as its followers will. */
   private Outcome<S> decide(MachineState<S> tip, Payload command) {
     MachineLogic.Context context =
-        new MachineLogic.Context(tip.id(), log.nextOffset(), log.timestamp(), log.version());
+        new MachineLogic.Context(
+            tip.id(), log.nextOffset(), log.timestamp(), Math.min(log.version(), version()));
     MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
-    List<S> states = new ArrayList<>(decision.events().size());
-    S state = tip.state();
+    List<MachineState<S>> states = new ArrayList<>(decision.events().size());
+    MachineState<S> after = tip;
     for (Payload event : decision.events()) {
-      state = logic.apply(state, event);
-      states.add(state);
+      after =
+          after.afterEvent(
+              log.nextOffset() + states.size(), event, logic.apply(after.state(), event));
+      states.add(after);
     }
     List<TimerRecord> changes = new ArrayList<>();
     for (MachineLogic.Timer timer : decision.timers()) {
       MachineCall.checked("key of a timer", timer.key());
       changes.add(new TimerRecord(tip.id(), timer, stopwatch.read()));
     }
-    boolean isEmpty = !states.isEmpty() && state.equals(logic.empty());
-    ByteBuffer reply = MachineReply.of(decision.reply().apply(state));
+    boolean isEmpty = !states.isEmpty() && store.empty.isEqualTo(after.state());
+    ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
+    if (!states.isEmpty()) {
+      store.requireIntact(after);
+    }
     return new Outcome<>(decision.events(), states, isEmpty, changes, reply);
   }
 
@@ -266,18 +281,21 @@ public final class MachineHost<S> implements ReplicatedState {
       reply = answer(tip, call.message());
     } catch (CallFailure e) {
       // A follower may have older code than the leader, or lack the machine's state.
-      reply = writer == null ? null : e.reply();
+      reply = writer == null || succession.seek(e) ? null : e.reply();
     }
     answer.accept(reply);
   }
 
   private ByteBuffer answer(MachineState<S> tip, Payload query) {
-    if (tip.state() == null) {
-      throw store.unavailable(tip.id());
-    }
-    ByteBuffer reply = MachineReply.of(CallFailure.guarded(() -> logic.query(tip.state(), query)));
+    ByteBuffer reply =
+        MachineReply.of(store.handle(tip, query, () -> logic.query(tip.state(), query)));
     CallFailure.requireFits(reply.remaining(), host.maxBytes(), "its answer");
     return reply;
+  }
+
+  @Override
+  public void askedByPeer(ByteBuffer question, Consumer<ByteBuffer> answer) {
+    succession.asked(question, answer);
   }
 
   @Override
@@ -293,6 +311,7 @@ public final class MachineHost<S> implements ReplicatedState {
   public void timePassed() {
     store.timePassed();
     problems.timePassed();
+    succession.timePassed();
     if (log == null || log.isBusy()) {
       return;
     }
@@ -317,6 +336,7 @@ public final class MachineHost<S> implements ReplicatedState {
     } catch (CallFailure e) {
       commands++;
       failedCommands++;
+      succession.seek(e);
       throw e;
     }
   }
@@ -328,7 +348,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public boolean isHealthy() {
-    return problems.unavailable() == 0;
+    return succession.isFitToLead();
   }
 
   @Override

@@ -36,6 +36,9 @@ public interface MachineLogic<S> {
 
   S empty();
 
+  /** Reads a command or a query, and runs no handler. */
+  Object decodeCall(Payload call);
+
   Decision<S> decide(S state, Payload command, Context context);
 
   /** Returns whether two commands with different bytes have the same class and content. */

@@ -3,25 +3,29 @@ package io.tidemark.machine.core;
 import io.tidemark.standby.StateHost;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
 /** The faults of machines on one replica, for its log and its status. */
 final class MachineProblems {
   private static final int SHOWN = 10;
+  private static final int MAX_KEPT = 10_000;
   private static final long WARN_NANOS = 1_000_000_000;
 
   private final StateHost host;
 
-  /** The machines in the heap that have no state. */
-  private final Map<String, String> faults = new LinkedHashMap<>();
+  /** The machines that have no state, or had none when they left the heap. */
+  private final NavigableMap<String, String> faults = new TreeMap<>();
 
   /** The newest problems that leave their machine available. */
   private final Map<String, String> notes = new LinkedHashMap<>();
 
   private Set<String> reported = Set.of();
   private long warnAt;
+  private String lastTaken = "";
 
   MachineProblems(StateHost host) {
     this.host = host;
@@ -36,6 +40,27 @@ final class MachineProblems {
     } else if (!faults.isEmpty()) {
       faults.remove(id);
     }
+  }
+
+  /** A fault that is forgotten is found again when its machine is loaded. */
+  void evicted(String id) {
+    if (faults.size() > MAX_KEPT) {
+      faults.remove(id);
+    }
+  }
+
+  boolean hasFault(String id) {
+    return faults.containsKey(id);
+  }
+
+  /** Takes the machines with faults in turn. */
+  List<String> nextFaults(int count) {
+    if (faults.isEmpty()) {
+      return List.of();
+    }
+    List<String> ids = faults.tailMap(lastTaken, false).keySet().stream().limit(count).toList();
+    lastTaken = ids.size() < count ? "" : ids.get(count - 1);
+    return ids;
   }
 
   void note(String id, String problem) {
@@ -78,8 +103,8 @@ final class MachineProblems {
   }
 
   Map<String, String> shown() {
-    Map<String, String> all = new TreeMap<>(notes);
-    all.putAll(host.isCaughtUp() ? firstFaults() : Map.of());
+    Map<String, String> all = host.isCaughtUp() ? firstFaults() : new LinkedHashMap<>();
+    notes.forEach(all::putIfAbsent);
     return Collections.unmodifiableMap(all);
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.machine.core;
 
 import io.tidemark.common.Header;
 import io.tidemark.log.compaction.KeepFrom;
+import io.tidemark.record.Varint;
 import io.tidemark.stream.StreamLink;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +36,14 @@ public final class MachineRecords {
   /** The header of a snapshot's record. */
   record Part(char kind, String type) {}
 
+  /**
+   * What an event has caused on its leader (M16). It follows the link in the same header, which
+   * saves a header's name.
+   *
+   * @param version of the leader's code
+   */
+  record Check(int version, int fingerprint) {}
+
   private MachineRecords() {}
 
   static ByteBuffer key(String id) {
@@ -57,8 +66,17 @@ public final class MachineRecords {
     return new String(copy, StandardCharsets.UTF_8);
   }
 
-  static List<Header> eventHeaders(StreamLink link, String type) {
-    return List.of(new Header(TYPE, key(type)), link.header(), KEEP_ALL);
+  static List<Header> eventHeaders(StreamLink link, String type, Check check) {
+    ByteBuffer more = ByteBuffer.allocate(Varint.MAX_LONG_BYTES).putInt(check.fingerprint());
+    Varint.put(more, check.version());
+    return List.of(new Header(TYPE, key(type)), link.header(more.flip()), KEEP_ALL);
+  }
+
+  /** For the headers of an event. */
+  static Check checkOf(List<Header> headers) {
+    ByteBuffer more = StreamLink.laterFields(headers);
+    int fingerprint = more.getInt();
+    return new Check((int) Varint.get(more), fingerprint);
   }
 
   /**

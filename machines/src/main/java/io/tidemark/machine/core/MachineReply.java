@@ -4,27 +4,33 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.stream.FieldReader;
 import io.tidemark.stream.FieldWriter;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * The result of a {@code MachineCall}. A call with an error has changed nothing.
  *
  * @param value null with an error
  * @param reason empty without an error
+ * @param thrown the exception of the application's code, and its causes; or empty
  */
-public record MachineReply(ErrorCode error, Payload value, String reason) {
+public record MachineReply(ErrorCode error, Payload value, String reason, List<Thrown> thrown) {
   static ByteBuffer of(Payload value) {
     return value.end(new FieldWriter().number(ErrorCode.NONE.code()));
   }
 
-  static ByteBuffer failed(ErrorCode error, String reason) {
-    return new FieldWriter().number(error.code()).text("%.1000s".formatted(reason)).toBuffer();
+  static ByteBuffer failed(ErrorCode error, String reason, List<Thrown> thrown) {
+    return new FieldWriter()
+        .number(error.code())
+        .text("%.2000s".formatted(reason))
+        .list(thrown, Thrown::write)
+        .toBuffer();
   }
 
   public static MachineReply decode(ByteBuffer bytes) {
     FieldReader in = new FieldReader(bytes);
     ErrorCode error = ErrorCode.of((short) in.number());
     return error == ErrorCode.NONE
-        ? new MachineReply(error, Payload.read(in), "")
-        : new MachineReply(error, null, in.text());
+        ? new MachineReply(error, Payload.read(in), "", List.of())
+        : new MachineReply(error, null, in.text(), in.list(Thrown::read));
   }
 }

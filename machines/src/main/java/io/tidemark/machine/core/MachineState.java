@@ -1,33 +1,76 @@
 package io.tidemark.machine.core;
 
+import java.util.ConcurrentModificationException;
+
 /**
  * A machine after one of its records. Immutable.
  *
  * @param offset of that record; −1 for an empty machine
  * @param number how many events it has had
  * @param state null when this replica cannot compute it
+ * @param fingerprint of the state when it was computed
+ * @param otherVersion the highest version, besides this code's, that has written events since the
+ *     last snapshot that this replica has read; or 0
  * @param eventBytes the size of the records since its last snapshot
  * @param snapshotBytes the size of that snapshot
  */
 record MachineState<S>(
-    String id, long offset, long number, S state, long eventBytes, long snapshotBytes) {
+    String id,
+    long offset,
+    long number,
+    S state,
+    int fingerprint,
+    int otherVersion,
+    long eventBytes,
+    long snapshotBytes) {
   /** About what a record takes besides its value. */
   private static final int RECORD_BYTES = 64;
 
-  static <S> MachineState<S> empty(String id, S state) {
-    return new MachineState<>(id, -1, 0, state, 0, 0);
+  static <S> MachineState<S> of(String id, long offset, long number, S state) {
+    return new MachineState<>(id, offset, number, state, Fingerprint.of(state, number), 0, 0, 0);
   }
 
   MachineState<S> afterEvent(long at, Payload event, S next) {
     long bytes = eventBytes + RECORD_BYTES + id.length() + event.bytes().remaining();
-    return new MachineState<>(id, at, number + 1, next, bytes, snapshotBytes);
+    return new MachineState<>(
+        id,
+        at,
+        number + 1,
+        next,
+        Fingerprint.of(next, number + 1),
+        otherVersion,
+        bytes,
+        snapshotBytes);
+  }
+
+  /** Returns false if a handler has changed the state in place. */
+  boolean isIntact() {
+    try {
+      return state == null || Fingerprint.of(state, number) == fingerprint;
+    } catch (ConcurrentModificationException byAnotherPartition) {
+      return false;
+    }
   }
 
   MachineState<S> with(long at, long events, S other) {
-    return new MachineState<>(id, at, events, other, eventBytes, snapshotBytes);
+    return new MachineState<>(
+        id, at, events, other, fingerprint, otherVersion, eventBytes, snapshotBytes);
   }
 
   MachineState<S> withSizes(long ofEvents, long ofSnapshot) {
-    return new MachineState<>(id, offset, number, state, ofEvents, ofSnapshot);
+    return new MachineState<>(
+        id, offset, number, state, fingerprint, otherVersion, ofEvents, ofSnapshot);
+  }
+
+  MachineState<S> withOtherVersion(int version) {
+    return new MachineState<>(
+        id,
+        offset,
+        number,
+        state,
+        fingerprint,
+        Math.max(otherVersion, version),
+        eventBytes,
+        snapshotBytes);
   }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * The committed machines of one replica (M12).
@@ -25,6 +26,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   /** Each comparison holds a snapshot's bytes. */
   private static final int MAX_COMPARISONS = 2;
 
+  final SharedEmpty<S> empty;
   private final MachineLogic<S> logic;
   private final StateHost host;
   private final MachineProblems problems;
@@ -44,9 +46,15 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   private long divergences;
   private boolean leads;
 
+  /**
+   * From the first change in place on, each state is checked before its use: it may share parts.
+   */
+  private boolean hasMutableStates;
+
   MachineStore(MachineLogic<S> logic, StateHost host, MachineProblems problems, UUID salt) {
     this.logic = logic;
     this.host = host;
+    this.empty = new SharedEmpty<>(logic);
     this.problems = problems;
     this.index = new StreamIndex(salt);
     this.loads = new MachineLoads(host, this::headOf, this);
@@ -62,19 +70,59 @@ final class MachineStore<S> implements MachineLoads.Receiver {
 
   /** Returns null if the machine must be loaded first. */
   MachineState<S> find(String id) {
-    Machine<S> machine = heap.get(id);
+    Machine<S> machine = inHeap(id);
     if (machine != null) {
       return machine.tip();
     }
-    return headOf(id).offset() < 0 ? MachineState.empty(id, logic.empty()) : null;
+    return headOf(id).offset() < 0 ? empty.of(id) : null;
+  }
+
+  private Machine<S> inHeap(String id) {
+    Machine<S> machine = heap.get(id);
+    if (machine != null && isSpoiled(machine.tip())) {
+      evict(id);
+      return null;
+    }
+    return machine;
+  }
+
+  boolean isSpoiled(MachineState<S> tip) {
+    return hasMutableStates && !tip.isIntact();
+  }
+
+  /** Runs the handlers of a call. It fails if they change the state in place (M14). */
+  <T> T handle(MachineState<S> tip, Payload call, Supplier<T> handlers) {
+    if (tip.state() == null) {
+      throw unavailable(tip.id());
+    }
+    T result;
+    try {
+      result = CallFailure.guarded(handlers);
+    } catch (CallFailure e) {
+      requireIntact(tip);
+      throw e.of(call, logic);
+    }
+    requireIntact(tip);
+    return result;
+  }
+
+  void requireIntact(MachineState<S> tip) {
+    if (!tip.isIntact()) {
+      hasMutableStates = true;
+      String reason =
+          "a handler has changed its state %s in place, which is undone. States must be immutable: return a new one, and make fields that only cache a value transient"
+              .formatted(tip.state().getClass().getSimpleName());
+      problems.note(tip.id(), reason);
+      throw new CallFailure(ErrorCode.HANDLER_FAILED, reason);
+    }
   }
 
   /**
    * @param then runs when {@link #find} has the machine; null for nothing
-   * @return false, and nothing is done, when too much waits already
+   * @return false, and nothing is done, when too much waits already, or there is nothing to load
    */
   boolean load(String id, Runnable then) {
-    if (loads.isFull()) {
+    if (loads.isFull() || headOf(id).offset() < 0) {
       return false;
     }
     loads.start(id, then);
@@ -87,8 +135,12 @@ final class MachineStore<S> implements MachineLoads.Receiver {
 
   /** For a machine whose tip has no state. */
   CallFailure unavailable(String id) {
+    Machine<S> machine = heap.get(id);
     return new CallFailure(
-        ErrorCode.MACHINE_UNAVAILABLE, "its leader cannot serve it: " + heap.get(id).fault());
+        ErrorCode.MACHINE_UNAVAILABLE,
+        "its leader cannot serve it: " + machine.fault(),
+        new Need.State(id, machine.hasDiverged()),
+        List.of());
   }
 
   /** Applies a record that this replica has written as the leader. */
@@ -98,7 +150,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
     if (tip.offset() < 0) {
       delete(id);
     } else if (machine == null) {
-      add(new Machine<>(logic, tip));
+      add(new Machine<>(logic, empty, tip));
       loads.end(id);
     } else {
       machine.set(tip);
@@ -109,14 +161,20 @@ final class MachineStore<S> implements MachineLoads.Receiver {
 
   void apply(Record record) {
     String id = MachineRecords.text(record.key());
-    Machine<S> machine = heap.get(id);
+    Machine<S> machine = inHeap(id);
     if (record.value() == null) {
       delete(id);
     } else if (machine != null || headOf(id).offset() < 0) {
       applyInHeap(
-          machine == null ? new Machine<>(logic, find(id)) : machine, record, machine == null);
+          machine == null ? new Machine<>(logic, empty, find(id)) : machine,
+          record,
+          machine == null);
     } else {
       index.put(record.key(), new Head(0, record.offset()));
+      if (!host.isCaughtUp() && MachineRecords.partOf(record.headers()) != null) {
+        // The cleaner leaves gaps before a snapshot.
+        problems.setFault(id, null);
+      }
       if (!loads.applied(id, record) && host.isCaughtUp() && loads.hasRoom()) {
         // The machine is active again, and this replica may soon lead.
         loads.start(id, null);
@@ -126,7 +184,11 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   }
 
   private void applyInHeap(Machine<S> machine, Record record, boolean isNew) {
+    boolean hadDiverged = machine.hasDiverged();
     Machine.Snapshot<S> snapshot = machine.apply(record);
+    if (!hadDiverged) {
+      noteDivergence(machine);
+    }
     if (isNew) {
       add(machine);
     }
@@ -142,6 +204,13 @@ final class MachineStore<S> implements MachineLoads.Receiver {
             comparisons--;
             compared(machine, offset, difference);
           });
+    }
+  }
+
+  private void noteDivergence(Machine<S> machine) {
+    if (machine.hasDiverged()) {
+      divergences++;
+      problems.note(machine.tip().id(), machine.fault());
     }
   }
 
@@ -186,7 +255,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   private void evict(String id) {
     MachineState<S> tip = heap.remove(id).tip();
     index.put(MachineRecords.key(id), new Head(0, tip.offset()));
-    problems.setFault(id, null);
+    problems.evicted(id);
   }
 
   private void delete(String id) {
@@ -200,15 +269,18 @@ final class MachineStore<S> implements MachineLoads.Receiver {
 
   @Override
   public void loaded(String id, Collection<Record> records) {
-    Machine<S> machine = new Machine<>(logic, MachineState.empty(id, logic.empty()));
+    Machine<S> machine = new Machine<>(logic, empty, empty.of(id));
     records.forEach(machine::apply);
+    if (!problems.hasFault(id)) {
+      noteDivergence(machine);
+    }
     add(machine);
   }
 
   @Override
   public void failed(String id, ErrorCode error) {
     Machine<S> machine =
-        new Machine<>(logic, new MachineState<>(id, headOf(id).offset(), 0, null, 0, 0));
+        new Machine<>(logic, empty, MachineState.of(id, headOf(id).offset(), 0, null));
     machine.fail("its records cannot be read from the log: " + error);
     add(machine);
     unreadable.put(id, host.now() + UNREADABLE_NANOS);

@@ -18,6 +18,8 @@ final class MachineWriter<S> {
   /** Each holds a whole state's bytes. */
   private static final int MAX_SAVES = 2;
 
+  private static final int REPAIR_FACTOR = 16;
+
   /** A snapshot in chunks. One chunk at a time is uncommitted, so that commands get through. */
   private static final class Save {
     private final long begin;
@@ -55,15 +57,23 @@ final class MachineWriter<S> {
     return ahead.get(id);
   }
 
-  MachineState<S> appendEvent(MachineState<S> before, Payload event, S state) {
-    MachineState<S> after = before.afterEvent(log.nextOffset(), event, state);
+  MachineState<S> appendEvent(MachineState<S> before, Payload event, MachineState<S> after) {
+    MachineRecords.Check check =
+        new MachineRecords.Check(logic.settings().version(), after.fingerprint());
     StreamLink link = new StreamLink(before.offset(), after.number());
-    return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type()));
+    return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }
 
-  void appendDeletion(String id) {
-    saves.remove(id);
-    append(MachineState.empty(id, logic.empty()), null, List.of());
+  void appendDeletion(MachineState<S> empty) {
+    if (mayReplaceEvents(ahead.get(empty.id()))) {
+      saves.remove(empty.id());
+      append(empty, null, List.of());
+    }
+  }
+
+  /** Newer code may compute more from the same events, and its callers have seen that (M17). */
+  private boolean mayReplaceEvents(MachineState<S> tip) {
+    return tip.otherVersion() < logic.settings().version();
   }
 
   private MachineState<S> append(MachineState<S> after, ByteBuffer value, List<Header> headers) {
@@ -88,12 +98,38 @@ final class MachineWriter<S> {
    * @param room the bytes that the command's group can still take
    */
   void snapshotIfDue(MachineState<S> tip, long room) {
-    long estimate = tip.eventBytes() + tip.snapshotBytes();
-    if (tip.eventBytes() < Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())
-        || saves.containsKey(tip.id())) {
+    if (tip.eventBytes() >= Math.max(logic.settings().snapshotBytes(), tip.snapshotBytes())) {
+      snapshot(tip, room);
+    }
+  }
+
+  /**
+   * Takes a snapshot early, for a replica that has diverged. A large state must wait for some
+   * events.
+   */
+  void repair(MachineState<S> tip) {
+    if (tip.eventBytes() > 0
+        && tip.snapshotBytes() <= chunkBytes() + REPAIR_FACTOR * tip.eventBytes()
+        && !log.isBusy()) {
+      log.endGroup();
+      snapshot(tip, chunkBytes());
+      log.endGroup();
+    }
+  }
+
+  private void snapshot(MachineState<S> tip, long room) {
+    if (saves.containsKey(tip.id())) {
       return;
     }
-    Saved small = estimate <= chunkBytes() ? save(tip.state()) : null;
+    if (!mayReplaceEvents(tip)) {
+      problems.note(
+          tip.id(),
+          "it gets no snapshot, so its log grows: version %d has written some of its events. Deploy that version again, or give this code a higher one"
+              .formatted(tip.otherVersion()));
+      return;
+    }
+    long estimate = tip.eventBytes() + tip.snapshotBytes();
+    Saved small = estimate <= chunkBytes() ? save(tip) : null;
     int bytes = small == null || small.payload() == null ? -1 : small.payload().bytes().remaining();
     if (bytes >= 0 && bytes <= Math.min(room, chunkBytes())) {
       snapshots++;
@@ -103,7 +139,7 @@ final class MachineWriter<S> {
       Save save = new Save(log.nextOffset());
       saves.put(tip.id(), save);
       appendPart(tip.withSizes(0, estimate), MachineRecords.BEGIN, new Payload("", Parts.NONE), 0);
-      host.offload(() -> save(tip.state()), saved -> saved(tip.id(), save, saved));
+      host.offload(() -> save(tip), saved -> saved(tip.id(), save, saved));
     }
   }
 
@@ -112,9 +148,12 @@ final class MachineWriter<S> {
   }
 
   /** Any thread may call it. */
-  private Saved save(S state) {
+  private Saved save(MachineState<S> tip) {
     try {
-      return new Saved(CallFailure.guarded(() -> logic.snapshot(state)), null);
+      Payload bytes = CallFailure.guarded(() -> logic.snapshot(tip.state()));
+      return tip.isIntact()
+          ? new Saved(bytes, null)
+          : new Saved(null, "a handler has changed its state in place");
     } catch (CallFailure e) {
       return new Saved(null, e.getMessage());
     }

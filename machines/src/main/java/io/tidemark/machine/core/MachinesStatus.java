@@ -9,7 +9,7 @@ import java.util.Map;
  * @param parked timers that have failed (M19); only a leader knows them
  * @param oldestParked null without one
  * @param commands run here as the leader since the state was loaded, including failed ones
- * @param divergences snapshots that differed from this replica's own state (M16)
+ * @param divergences events and snapshots that differed from this replica's own state (M16)
  * @param unavailable machines that this replica cannot serve (M15)
  * @param problems the newest faults, by machine ID; at most 20
  */

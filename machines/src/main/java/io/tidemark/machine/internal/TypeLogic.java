@@ -12,8 +12,6 @@ public interface TypeLogic<S> extends MachineLogic<S> {
   /** Serializes a command or a query. */
   Payload encodeCall(Object message);
 
-  Object decodeCall(Payload call);
-
   /** Reads the reply to this command or query. */
   Object decodeReply(Object message, Payload reply);
 

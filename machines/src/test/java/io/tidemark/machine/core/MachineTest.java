@@ -45,6 +45,11 @@ class MachineTest {
     }
 
     @Override
+    public Object decodeCall(Payload call) {
+      return call;
+    }
+
+    @Override
     public Decision<String> decide(String state, Payload command, Context context) {
       throw new UnsupportedOperationException("a follower runs no commands");
     }
@@ -84,6 +89,7 @@ class MachineTest {
   private final MachineHost<String> follower =
       new MachineHost<>(new Letters(), host(), new UUID(1, 2));
   private long next;
+  private String leaders = "";
 
   @SuppressWarnings("unchecked")
   private StateHost host() {
@@ -94,6 +100,8 @@ class MachineTest {
             (proxy, method, it) ->
                 switch (method.getName()) {
                   case "now" -> 0L;
+                  case "version" -> 1;
+                  case "peers" -> List.of();
                   case "isCaughtUp" -> true;
                   case "maxBytes" -> 1 << 20;
                   case "partition" -> null;
@@ -121,7 +129,9 @@ class MachineTest {
   }
 
   private void event(String letter) {
-    apply(letter, MachineRecords.eventHeaders(link(), "letter"));
+    leaders += letter;
+    MachineRecords.Check check = new MachineRecords.Check(1, Fingerprint.of(leaders, 0));
+    apply(letter, MachineRecords.eventHeaders(link(), "letter", check));
   }
 
   private Record part(char kind, String value) {
@@ -156,6 +166,7 @@ class MachineTest {
 
   @Test
   void a_snapshot_in_chunks_heals_a_failed_event_and_keeps_the_events_between_its_chunks() {
+    leaders = "a";
     event("!");
     part(MachineRecords.BEGIN, "");
     event("x");
@@ -186,6 +197,7 @@ class MachineTest {
     assertEquals(List.of(), warnings);
 
     Record snapshot = part(MachineRecords.WHOLE, "b");
+    leaders = "b";
     event("c");
     RecordBatchBuilder page = new RecordBatchBuilder(Compression.NONE, 256);
     page.append(0, snapshot.key(), snapshot.value(), snapshot.headers());

@@ -41,7 +41,7 @@ final class MachineDiagnosis {
                     "On node %d, machines of type '%s' differed from the leader's in %s.%s",
                     node,
                     it.state().type(),
-                    NumberText.count(it.state().divergences(), "snapshot"),
+                    NumberText.count(it.state().divergences(), "comparison"),
                     example(it)))
         .ifPresent(found::add);
     first(report, it -> it.state().parked() > 0)

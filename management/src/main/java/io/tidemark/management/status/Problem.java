@@ -73,10 +73,10 @@ public record Problem(Kind kind, Severity severity, String text, String advice) 
         "Deploy code that runs their commands: they are retried each minute. 'tidemark timers' lists, retries and discards them."),
     MACHINE_FAILED(
         Severity.WARNING,
-        "Other replicas serve the machine. Deploy code that can apply its events to this node, and restart it."),
+        "The machine's data is unchanged. Its calls fail unless another replica can read it. Deploy code that can read it to this node."),
     MACHINE_DIVERGED(
         Severity.WARNING,
-        "The node has taken the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
+        "The node takes the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
     BACKUP_OVERDUE(
         Severity.WARNING,
         "Check the store, and end transactions that hang. All partitions need a leader. 'tidemark backup' shows what a backup waits for."),

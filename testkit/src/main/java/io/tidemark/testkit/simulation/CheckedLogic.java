@@ -22,6 +22,11 @@ record CheckedLogic<S>(
   }
 
   @Override
+  public Object decodeCall(Payload call) {
+    return logic.decodeCall(call);
+  }
+
+  @Override
   public Decision<S> decide(S state, Payload command, Context context) {
     return checks.decide(node, state, command, context);
   }

@@ -1,0 +1,174 @@
+package io.tidemark.machine.core;
+
+import java.lang.reflect.Array;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * A hash of a state's contents, at a bounded cost (M16). Events store it, so it must never change.
+ *
+ * <p>Invariant: the same contents give the same hash in each JVM. It does not depend on the order
+ * of sets, maps or fields, or on the classes of collections. A field that is null, zero or empty
+ * does not count. Of a collection that is too large to visit, only the size counts.
+ */
+final class Fingerprint {
+  /** A machine with more events has a snapshot, and replicas compare all of that. */
+  private static final int THOROUGH_EVENTS = 64;
+
+  private static final int THOROUGH_VALUES = 4_096;
+  private static final int USUAL_VALUES = 64;
+  private static final int BYTES_PER_VALUE = 16;
+  private static final int MAX_DEPTH = 32;
+
+  /** How many more values it may visit. */
+  private int left;
+
+  private int depth;
+
+  private Fingerprint(int values) {
+    left = values;
+  }
+
+  /**
+   * @param events how many the machine has had
+   */
+  static int of(Object state, long events) {
+    boolean isThorough = events < THOROUGH_EVENTS || events % THOROUGH_EVENTS == 0;
+    return new Fingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES).visit(state);
+  }
+
+  private int visit(Object value) {
+    if (left <= 0 || depth == MAX_DEPTH) {
+      return 0;
+    }
+    left--;
+    depth++;
+    int hash = value == null ? 0 : hashOf(value);
+    depth--;
+    return hash;
+  }
+
+  private int hashOf(Object value) {
+    Shape shape = Shape.of(value.getClass());
+    return switch (shape.kind()) {
+      case HIDDEN -> 0;
+      case TEXT -> value.toString().hashCode();
+      case NUMBER -> number((Number) value);
+      case BOOLEAN -> (Boolean) value ? 1 : 0;
+      case ENUM -> ((Enum<?>) value).name().hashCode();
+      case INSTANT -> mix(((Instant) value).getEpochSecond()) + ((Instant) value).getNano();
+      case DATE -> date(value);
+      case OPTIONAL -> visit(((Optional<?>) value).orElse(null));
+      case REFERENCE -> visit(((AtomicReference<?>) value).get());
+      case BUFFER -> ((ByteBuffer) value).remaining();
+      case ARRAY -> array(value);
+      case COLLECTION -> collection((Collection<?>) value);
+      case MAP -> map((Map<?, ?>) value);
+      case ENTRY -> entry((Map.Entry<?, ?>) value);
+      case SCALA_COLLECTION -> scalaCollection((scala.collection.Iterable<?>) value);
+      case PRODUCT -> product((scala.Product) value);
+      case FIELDS -> fields(value, shape.parts());
+    };
+  }
+
+  private static int number(Number value) {
+    return mix(value.longValue() + Double.doubleToLongBits(value.doubleValue()));
+  }
+
+  @SuppressWarnings("JavaUtilDate") // The application has chosen it.
+  private static int date(Object value) {
+    return mix(((java.util.Date) value).getTime());
+  }
+
+  private int array(Object array) {
+    int length = Array.getLength(array);
+    if (array instanceof byte[] bytes && length / BYTES_PER_VALUE <= left) {
+      left -= length / BYTES_PER_VALUE;
+      return Arrays.hashCode(bytes) - 1;
+    }
+    return length > left
+        ? length
+        : elements(
+            IntStream.range(0, length).mapToObj(i -> Array.get(array, i)).iterator(), length, true);
+  }
+
+  private int collection(Collection<?> all) {
+    int size = all.size();
+    return size > left
+        ? size
+        : elements(all.iterator(), size, all instanceof List || all instanceof Deque);
+  }
+
+  private int map(Map<?, ?> map) {
+    return map.size() > left ? map.size() : elements(map.entrySet().iterator(), map.size(), false);
+  }
+
+  private int entry(Map.Entry<?, ?> entry) {
+    return mix(visit(entry.getKey())) + visit(entry.getValue());
+  }
+
+  private int scalaCollection(scala.collection.Iterable<?> all) {
+    if (all.sizeCompare(left) > 0) {
+      // A linked list would have to count its elements.
+      return all instanceof scala.collection.immutable.Seq ? 1 : all.size();
+    }
+    return elements(
+        CollectionConverters.asJava(all.iterator()),
+        all.size(),
+        all instanceof scala.collection.Seq);
+  }
+
+  /** Each element gets the same share, so that their order does not decide what is visited. */
+  private int elements(Iterator<?> all, int size, boolean isOrdered) {
+    int rest = left;
+    int share = left / Math.max(1, size);
+    int hash = size;
+    while (all.hasNext()) {
+      left = share;
+      hash = (isOrdered ? 31 * hash : hash) + mix(visit(all.next()));
+      rest -= share - left;
+    }
+    left = rest;
+    return hash;
+  }
+
+  /** The parameters of a case class leave out its lazy values. */
+  private int product(scala.Product value) {
+    int hash = value.productArity() == 0 ? value.productPrefix().hashCode() : 0;
+    for (int i = 0; i < value.productArity(); i++) {
+      hash += field(value.productElementName(i), value.productElement(i));
+    }
+    return hash;
+  }
+
+  private int fields(Object value, List<Shape.Part> parts) {
+    int hash =
+        parts.isEmpty() && value instanceof Record
+            ? value.getClass().getSimpleName().hashCode()
+            : 0;
+    for (int i = 0; i < parts.size(); i++) {
+      hash += field(parts.get(i).field().getName(), parts.get(i).in(value));
+    }
+    return hash;
+  }
+
+  private int field(String name, Object value) {
+    return mix(visit(value) * (2L * name.hashCode() + 1));
+  }
+
+  /** Keeps zero. */
+  private static int mix(long value) {
+    long spread = (value ^ (value >>> 32)) * 0x9E3779B97F4A7C15L;
+    return (int) (((spread ^ (spread >>> 29)) * 0x9E3779B97F4A7C15L) >>> 32);
+  }
+}

@@ -1,0 +1,116 @@
+package io.tidemark.machine.core;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Where the objects of a class have their contents, for a fingerprint.
+ *
+ * @param parts for FIELDS, sorted by name
+ */
+record Shape(Kind kind, List<Part> parts) {
+  /** The first kind whose type fits is that of a class. */
+  enum Kind {
+    NUMBER(Number.class),
+    BOOLEAN(Boolean.class),
+    ENUM(Enum.class),
+    INSTANT(Instant.class),
+    DATE(Date.class),
+    OPTIONAL(Optional.class),
+    REFERENCE(AtomicReference.class),
+    BUFFER(ByteBuffer.class),
+    COLLECTION(Collection.class),
+    MAP(Map.class),
+    ENTRY(Map.Entry.class),
+    SCALA_COLLECTION(scala.collection.Iterable.class),
+    PRODUCT(scala.Product.class),
+    TEXT(CharSequence.class),
+    ARRAY(Object[].class),
+    FIELDS(Object.class),
+    HIDDEN(Object.class);
+
+    private final Class<?> type;
+
+    Kind(Class<?> type) {
+      this.type = type;
+    }
+  }
+
+  record Part(Field field) {
+    Object in(Object owner) {
+      try {
+        return field.get(owner);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+  }
+
+  private static final Pattern HAS_STABLE_TEXT =
+      Pattern.compile(
+          "java\\.time\\.\\w+|java\\..*\\.(Character|UUID|URI|Currency|Locale|BitSet|AtomicBoolean|Optional\\w+)");
+
+  /** Their fields are closed, are caches, or lead to a whole actor system. */
+  private static final Pattern IS_OF_LIBRARY =
+      Pattern.compile(
+          "(java|javax|jdk|sun|scala|akka|org.apache|org.joda|io.vavr|com.google|.*protobuf\\w*)[.].*");
+
+  private static final ClassValue<Shape> SHAPES =
+      new ClassValue<>() {
+        @Override
+        protected Shape computeValue(Class<?> type) {
+          Kind kind = kindOf(type);
+          return new Shape(kind, kind == Kind.FIELDS ? partsOf(type) : List.of());
+        }
+      };
+
+  static Shape of(Class<?> type) {
+    return SHAPES.get(type);
+  }
+
+  private static Kind kindOf(Class<?> type) {
+    Kind kind =
+        type.isArray()
+            ? Kind.ARRAY
+            : Stream.of(Kind.values())
+                .filter(it -> it.type.isAssignableFrom(type))
+                .findFirst()
+                .orElseThrow();
+    if (kind != Kind.FIELDS || type.isRecord()) {
+      return kind;
+    }
+    if (HAS_STABLE_TEXT.matcher(type.getName()).matches()) {
+      return Kind.TEXT;
+    }
+    return lineOf(type).anyMatch(it -> IS_OF_LIBRARY.matcher(it.getName()).matches())
+        ? Kind.HIDDEN
+        : kind;
+  }
+
+  private static Stream<Class<?>> lineOf(Class<?> type) {
+    return Stream.<Class<?>>iterate(type, it -> it != Object.class, Class::getSuperclass);
+  }
+
+  private static List<Part> partsOf(Class<?> type) {
+    return lineOf(type)
+        .flatMap(it -> Stream.of(it.getDeclaredFields()))
+        .filter(it -> (it.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
+        .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
+        .filter(Field::trySetAccessible)
+        .sorted(Comparator.comparing(Field::getName))
+        .map(Part::new)
+        .toList();
+  }
+}

@@ -1,0 +1,175 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.standby.StateHost;
+import io.tidemark.stream.FieldReader;
+import io.tidemark.stream.FieldWriter;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/**
+ * Decides whether this replica leaves the lead to one with other code, and whether a call waits for
+ * that (M15).
+ *
+ * <p>Invariant: a leader declines only while another replica says that it has what this one lacks,
+ * and still declines as a follower. So the lead neither returns to it, nor moves for something that
+ * no replica can read.
+ */
+final class Succession {
+  private static final long ROUND_NANOS = 1_000_000_000;
+  private static final int FAULTS_PER_ROUND = 8;
+
+  /** The successor may be out of sync, and a waiting command holds up its session. */
+  private static final long HAND_OVER_NANOS = 10_000_000_000L;
+
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private final MachineLogic<?> logic;
+  private final StateHost host;
+  private final MachineStore<?> store;
+  private final MachineProblems problems;
+  private final PeerPolls polls;
+
+  /** Writes a snapshot of a machine. Null unless it leads. */
+  private Consumer<String> repair;
+
+  private long roundAt;
+  private long waitUntil = NEVER;
+
+  /** Whether it has asked about its faults, and found no abler replica. */
+  private boolean isExcused;
+
+  Succession(
+      MachineLogic<?> logic, StateHost host, MachineStore<?> store, MachineProblems problems) {
+    this.logic = logic;
+    this.host = host;
+    this.store = store;
+    this.problems = problems;
+    this.polls = new PeerPolls(host, it -> it.end(new FieldWriter().number(leads() ? 1 : 0)));
+  }
+
+  void lead(Consumer<String> snapshots) {
+    repair = snapshots;
+    waitUntil = NEVER;
+  }
+
+  void stepDown() {
+    repair = null;
+  }
+
+  private boolean leads() {
+    return repair != null;
+  }
+
+  boolean isFitToLead() {
+    return !polls.hasAblerPeer() && (leads() || isExcused || !hasDoubts());
+  }
+
+  private boolean hasDoubts() {
+    return problems.unavailable() > 0 || isRolledBack();
+  }
+
+  private boolean isRolledBack() {
+    return logic.settings().version() < host.version();
+  }
+
+  /** Looks for a replica on which this call would not fail. Returns whether it should wait. */
+  boolean seek(CallFailure failure) {
+    if (failure.need == null) {
+      return false;
+    }
+    PeerPolls.Poll poll = polls.about(failure.need);
+    if (poll != null && poll.hasAnswer(PeerPolls.WOULD_LEAD) && waitUntil == NEVER) {
+      waitUntil = host.now() + HAND_OVER_NANOS;
+      host.warn(
+          "hands the lead to a replica that can run a call which fails here: "
+              + failure.getMessage());
+    }
+    return poll == null || isWorthWaiting(poll);
+  }
+
+  /**
+   * Returns whether a command still waits. Trying it again would load its machine again and again.
+   */
+  boolean holds(MachineCall call) {
+    return !polls.isEmpty()
+        && polls.any((need, poll) -> need.concerns(call) && !isMet(need) && isWorthWaiting(poll));
+  }
+
+  private boolean isWorthWaiting(PeerPolls.Poll poll) {
+    return poll.hasAnswer(PeerPolls.WOULD_LEAD)
+        ? waitUntil != NEVER && host.now() < waitUntil
+        : poll.isOpen();
+  }
+
+  private boolean isMet(Need need) {
+    return need instanceof Need.State it && !problems.hasFault(it.id());
+  }
+
+  void timePassed() {
+    if (host.now() < roundAt || !host.isCaughtUp()) {
+      return;
+    }
+    roundAt = host.now() + ROUND_NANOS;
+    boolean hasEnded = polls.repeat(this::isMet);
+    isExcused = (isExcused || hasEnded) && hasDoubts() && !polls.hasAblerPeer();
+    waitUntil = polls.hasAblerPeer() ? waitUntil : NEVER;
+    if (isRolledBack()) {
+      polls.about(new Need.Version(host.version()));
+    }
+    for (String id : problems.nextFaults(FAULTS_PER_ROUND)) {
+      // A machine may have got a readable snapshot since it left the heap.
+      if (store.find(id) == null) {
+        store.load(id, () -> askAbout(id));
+      } else {
+        askAbout(id);
+      }
+    }
+  }
+
+  private void askAbout(String id) {
+    MachineState<?> tip = store.find(id);
+    if (tip != null && tip.state() == null) {
+      polls.about(store.unavailable(id).need);
+    }
+  }
+
+  /** Answers the poll of another replica. */
+  void asked(ByteBuffer question, Consumer<ByteBuffer> answer) {
+    FieldReader in = new FieldReader(question);
+    try {
+      asked(in.number() != 0, Need.read(in), answer);
+    } catch (IllegalArgumentException unknown) {
+      answer.accept(null);
+    }
+  }
+
+  private void asked(boolean byLeader, Need need, Consumer<ByteBuffer> answer) {
+    if (need instanceof Need.State it && store.find(it.id()) == null) {
+      if (!store.load(it.id(), () -> asked(byLeader, need, answer))) {
+        answer.accept(null);
+      }
+      return;
+    }
+    boolean has = has(need);
+    if (has && leads() && need instanceof Need.State it && it.hasDiverged()) {
+      repair.accept(it.id());
+    } else if (!has && byLeader && !leads()) {
+      // Otherwise, the lead might come here first.
+      polls.about(need);
+    }
+    byte able = polls.hasAblerPeer() ? PeerPolls.HAS : PeerPolls.WOULD_LEAD;
+    answer.accept(ByteBuffer.wrap(new byte[] {has ? able : PeerPolls.LACKS}));
+  }
+
+  private boolean has(Need need) {
+    if (need instanceof Need.Version it) {
+      // The older code may be back because this one cannot read something.
+      return logic.settings().version() >= it.version() && !polls.hasAblerPeer();
+    } else if (need instanceof Need.State it) {
+      return store.find(it.id()).state() != null;
+    } else if (need instanceof Need.Call it) {
+      return CallFailure.canRead(logic, it.message());
+    }
+    throw new IllegalArgumentException("unexpected " + need);
+  }
+}

@@ -1,0 +1,84 @@
+package io.tidemark.machine.core;
+
+import io.tidemark.stream.FieldReader;
+import io.tidemark.stream.FieldWriter;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * An exception of the application's code, on its way to the caller. It is bounded, because the log
+ * stores each reply.
+ *
+ * @param text its class and its message
+ */
+public record Thrown(String text, List<StackTraceElement> frames) {
+  private static final int MAX_CAUSES = 5;
+  private static final int MAX_FRAMES = 32;
+  private static final List<String> LIBRARIES =
+      List.of("java.", "jdk.", "sun.", "scala.", "org.pcollections.", "com.fasterxml.");
+
+  /** Stands for the exception, whose class the caller may not have. */
+  private static final class RemoteException extends RuntimeException {
+    RemoteException(Thrown thrown, Throwable cause) {
+      super(thrown.text(), cause);
+      setStackTrace(thrown.frames().toArray(StackTraceElement[]::new));
+    }
+  }
+
+  /** The exception and its causes. */
+  static List<Thrown> chainOf(Throwable first) {
+    return Stream.iterate(first, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .map(it -> new Thrown("%.700s".formatted(it), framesOf(it)))
+        .toList();
+  }
+
+  /** Of a long trace, the application's own frames matter most. */
+  private static List<StackTraceElement> framesOf(Throwable thrown) {
+    List<StackTraceElement> all =
+        Stream.of(thrown.getStackTrace())
+            .takeWhile(
+                it -> !it.getClassName().equals(Thrown.class.getPackageName() + ".CallFailure"))
+            .toList();
+    return Stream.concat(
+            all.stream().limit(MAX_FRAMES / 2),
+            all.stream().skip(MAX_FRAMES / 2).filter(it -> all.size() <= MAX_FRAMES || isOwn(it)))
+        .limit(MAX_FRAMES)
+        .toList();
+  }
+
+  private static boolean isOwn(StackTraceElement frame) {
+    return LIBRARIES.stream().noneMatch(frame.getClassName()::startsWith);
+  }
+
+  /** One line, with the application's innermost method. */
+  String summary() {
+    return text
+        + frames.stream().filter(Thrown::isOwn).findFirst().map(it -> " at " + it).orElse("");
+  }
+
+  /** Returns null for an empty chain. */
+  public static Throwable toException(List<Thrown> chain) {
+    return chain.isEmpty()
+        ? null
+        : new RemoteException(chain.get(0), toException(chain.subList(1, chain.size())));
+  }
+
+  static void write(FieldWriter out, Thrown thrown) {
+    out.text(thrown.text())
+        .list(
+            thrown.frames(),
+            (same, it) ->
+                out.text(it.getClassName())
+                    .text(it.getMethodName())
+                    .text(Objects.requireNonNullElse(it.getFileName(), ""))
+                    .number(it.getLineNumber()));
+  }
+
+  static Thrown read(FieldReader in) {
+    return new Thrown(
+        in.text(),
+        in.list(it -> new StackTraceElement(it.text(), it.text(), it.text(), (int) it.number())));
+  }
+}
