@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import io.tidemark.machine.codec.Change;
 import io.tidemark.machine.codec.Types;
 import io.tidemark.machine.codec.ValueCodec;
 import io.tidemark.machine.codec.Values;
@@ -20,6 +21,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   private final S empty;
   private final Handlers<E, S> handlers;
   private final MachineSettings settings;
+  private final List<Change.EmptyState> formerEmpty;
   private final ValueCodec calls;
   private final ValueCodec events;
   private final ValueCodec states;
@@ -46,6 +48,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
     this.calls = codecs.calls(replies.keySet());
     this.events = codecs.events(handlers.events().keySet());
     this.states = codecs.states(empty);
+    this.formerEmpty = handlers.changes().ofKind(Change.EmptyState.class);
     snapshot(empty);
   }
 
@@ -62,6 +65,18 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   @Override
   public S empty() {
     return empty;
+  }
+
+  @Override
+  public boolean wasEmpty(Payload snapshot) {
+    return matches(empty, snapshot)
+        || formerEmpty.stream().anyMatch(it -> Values.same(it.former(), restore(snapshot)));
+  }
+
+  /** The state's equals may ignore a field. And the release before may have another empty state. */
+  @Override
+  public boolean mayDelete(S state, int version) {
+    return Values.same(state, empty) && formerEmpty.stream().allMatch(it -> it.version() < version);
   }
 
   private <H> H find(Map<Class<?>, H> all, String what, Object message) {

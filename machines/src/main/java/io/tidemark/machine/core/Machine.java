@@ -34,7 +34,7 @@ final class Machine<S> {
   private record Event(Payload payload, MachineRecords.Check check, long offset) {}
 
   private final MachineLogic<S> logic;
-  private final SharedEmpty<S> empty;
+  private final EmptyStates<S> empty;
   private MachineState<S> tip;
 
   /** Null while it has a state. */
@@ -43,7 +43,7 @@ final class Machine<S> {
   private boolean hasDiverged;
   private Pending<S> pending;
 
-  Machine(MachineLogic<S> logic, SharedEmpty<S> empty, MachineState<S> tip) {
+  Machine(MachineLogic<S> logic, EmptyStates<S> empty, MachineState<S> tip) {
     this.empty = empty;
     this.logic = logic;
     this.tip = tip;
@@ -79,7 +79,7 @@ final class Machine<S> {
   Snapshot<S> apply(Record record) {
     StreamLink link = StreamLink.in(record.headers());
     if (link.previous() < 0) {
-      set(empty.of(tip.id()));
+      begin(record.offset());
     } else if (link.previous() != tip.offset()) {
       pending = null;
       fail("its record at offset %d is missing".formatted(link.previous()));
@@ -98,6 +98,15 @@ final class Machine<S> {
     }
     tip = tip.with(record.offset(), link.number(), tip.state());
     return toCompare;
+  }
+
+  private void begin(long offset) {
+    try {
+      set(empty.before(tip.id(), offset));
+    } catch (CallFailure e) {
+      set(empty.of(tip.id()));
+      fail("the state before its first event cannot be read: " + e.getMessage());
+    }
   }
 
   private void applyEvent(Payload event, MachineRecords.Check check, long offset) {

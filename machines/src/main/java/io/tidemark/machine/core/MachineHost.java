@@ -69,6 +69,8 @@ public final class MachineHost<S> implements ReplicatedState {
     if (attachment != null) {
       store.set((MachineState<S>) attachment);
       writer.committed((MachineState<S>) attachment);
+    } else if (kind == EmptyStates.KIND) {
+      store.empty.apply(record);
     } else if (kind == 0) {
       store.apply(record);
     } else if (kind == TimerRecord.KIND) {
@@ -92,6 +94,7 @@ public final class MachineHost<S> implements ReplicatedState {
     log = leadersLog;
     writer = new MachineWriter<>(logic, host, log, problems);
     store.setLeading(true);
+    store.empty.lead(log, host.maxBytes() - RESERVE_BYTES);
     succession.lead(id -> Optional.ofNullable(newest(id)).ifPresent(writer::repair));
     stopwatch.setLeading(true);
     due = new DueTimers(host, log, stopwatch, this::fire);
@@ -192,6 +195,7 @@ public final class MachineHost<S> implements ReplicatedState {
       room = keys.append(key, command, outcome.reply(), room, log);
     }
     if (outcome.isEmpty()) {
+      store.empty.noteDeletion(log);
       writer.appendDeletion(store.empty.of(tip.id()));
     } else if (!outcome.events().isEmpty()) {
       writer.snapshotIfDue(after, room);
@@ -230,7 +234,7 @@ public final class MachineHost<S> implements ReplicatedState {
       MachineCall.checked("key of a timer", timer.key());
       changes.add(new TimerRecord(tip.id(), timer, stopwatch.read()));
     }
-    boolean isEmpty = !states.isEmpty() && store.empty.isEqualTo(after.state());
+    boolean isEmpty = !states.isEmpty() && store.empty.mayDelete(after.state(), context.version());
     ByteBuffer reply = MachineReply.of(decision.reply().apply(after.state()));
     if (!states.isEmpty()) {
       store.requireIntact(after);

@@ -36,6 +36,20 @@ public interface MachineLogic<S> {
 
   S empty();
 
+  /** Returns whether the snapshot has the empty state, or one that is declared as a former one. */
+  default boolean wasEmpty(Payload snapshot) {
+    return matches(empty(), snapshot);
+  }
+
+  /**
+   * Returns whether a machine whose state equals the empty one may be deleted.
+   *
+   * @param version as in {@link Context}
+   */
+  default boolean mayDelete(S state, int version) {
+    return true;
+  }
+
   /** Reads a command or a query, and runs no handler. */
   Object decodeCall(Payload call);
 

@@ -26,7 +26,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   /** Each comparison holds a snapshot's bytes. */
   private static final int MAX_COMPARISONS = 2;
 
-  final SharedEmpty<S> empty;
+  final EmptyStates<S> empty;
   private final MachineLogic<S> logic;
   private final StateHost host;
   private final MachineProblems problems;
@@ -54,7 +54,7 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   MachineStore(MachineLogic<S> logic, StateHost host, MachineProblems problems, UUID salt) {
     this.logic = logic;
     this.host = host;
-    this.empty = new SharedEmpty<>(logic);
+    this.empty = new EmptyStates<>(logic);
     this.problems = problems;
     this.index = new StreamIndex(salt);
     this.loads = new MachineLoads(host, this::headOf, this);
@@ -94,6 +94,11 @@ final class MachineStore<S> implements MachineLoads.Receiver {
   <T> T handle(MachineState<S> tip, Payload call, Supplier<T> handlers) {
     if (tip.state() == null) {
       throw unavailable(tip.id());
+    }
+    CallFailure refusal = tip.offset() < 0 ? empty.refusal() : null;
+    if (refusal != null) {
+      problems.note(tip.id(), refusal.getMessage());
+      throw refusal;
     }
     T result;
     try {

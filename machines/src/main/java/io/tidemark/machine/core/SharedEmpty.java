@@ -5,8 +5,7 @@ final class SharedEmpty<S> {
   private final MachineLogic<S> logic;
   private final int fingerprint;
 
-  /** Null if the state cannot be serialized. */
-  private final Payload bytes;
+  final Payload bytes;
 
   private S state;
 
@@ -14,21 +13,12 @@ final class SharedEmpty<S> {
     this.logic = logic;
     this.state = logic.empty();
     this.fingerprint = Fingerprint.of(state, 0);
-    this.bytes = bytesOf(logic);
-  }
-
-  private static <S> Payload bytesOf(MachineLogic<S> logic) {
-    try {
-      return CallFailure.guarded(() -> logic.snapshot(logic.empty()));
-    } catch (CallFailure e) {
-      // After a change, each call to a new machine then fails by the fingerprint.
-      return null;
-    }
+    this.bytes = logic.snapshot(state);
   }
 
   MachineState<S> of(String id) {
     MachineState<S> empty = new MachineState<>(id, -1, 0, state, fingerprint, 0, 0, 0);
-    if (empty.isIntact() || bytes == null) {
+    if (empty.isIntact()) {
       return empty;
     }
     state = logic.restore(bytes);

@@ -102,7 +102,9 @@ final class Succession {
   }
 
   private boolean isMet(Need need) {
-    return need instanceof Need.State it && !problems.hasFault(it.id());
+    return need.equals(EmptyStates.ANY_NEW)
+        ? has(need)
+        : need instanceof Need.State it && !problems.hasFault(it.id());
   }
 
   void timePassed() {
@@ -166,7 +168,9 @@ final class Succession {
       // The older code may be back because this one cannot read something.
       return logic.settings().version() >= it.version() && !polls.hasAblerPeer();
     } else if (need instanceof Need.State it) {
-      return store.find(it.id()).state() != null;
+      return it.equals(EmptyStates.ANY_NEW)
+          ? store.empty.knowsDeleted()
+          : store.find(it.id()).state() != null;
     } else if (need instanceof Need.Call it) {
       return CallFailure.canRead(logic, it.message());
     }

@@ -27,6 +27,16 @@ record CheckedLogic<S>(
   }
 
   @Override
+  public boolean wasEmpty(Payload snapshot) {
+    return logic.wasEmpty(snapshot);
+  }
+
+  @Override
+  public boolean mayDelete(S state, int version) {
+    return logic.mayDelete(state, version);
+  }
+
+  @Override
   public Decision<S> decide(S state, Payload command, Context context) {
     return checks.decide(node, state, command, context);
   }

@@ -19,7 +19,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * application's serializer nor its {@code equals} or {@code toString}. Transient fields do not
  * count.
  */
-final class Contents {
+public final class Contents {
   private static final ClassValue<List<Field>> FIELDS =
       new ClassValue<>() {
         @Override
@@ -43,7 +43,7 @@ final class Contents {
 
   private Contents() {}
 
-  static String of(Object value) {
+  public static String of(Object value) {
     return new Contents().text(value);
   }
 

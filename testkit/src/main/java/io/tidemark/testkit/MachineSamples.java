@@ -1,0 +1,222 @@
+package io.tidemark.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import akka.actor.typed.ActorSystem;
+import io.tidemark.machine.Command;
+import io.tidemark.machine.MachineType;
+import io.tidemark.machine.codec.Values;
+import io.tidemark.machine.core.MachineLogic;
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.internal.MachineTypes;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import io.tidemark.protocol.Parts;
+import io.tidemark.testkit.simulation.Contents;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Keeps samples of a type's stored bytes in a file, and fails when today's code reads them
+ * differently. Commit the file.
+ *
+ * <pre>{@code
+ * MachineSamples.check(ACCOUNT, Path.of("src/test/samples/account.txt"), new Pay(5), new Get());
+ * }</pre>
+ *
+ * <p>The calls run in order on a new machine. Their history has the commands, events, timers,
+ * replies, states, queries and answers. It is appended to the file if it has a new version or
+ * class.
+ *
+ * <p>For each history in the file, it throws an {@link AssertionError} when
+ *
+ * <ul>
+ *   <li>a sample cannot be read
+ *   <li>the events give another state than the stored one
+ *   <li>a query gives another answer for the stored state
+ *   <li>the empty state has changed without a migration
+ * </ul>
+ */
+public final class MachineSamples {
+  /**
+   * A line of the file.
+   *
+   * @param body JSON; or Base64, for one of Akka's serializers
+   * @param contents what such a serializer has read; else empty
+   */
+  private record Sample(String kind, int version, String type, String body, String contents) {
+    static Sample parse(String line) {
+      String[] parts = (line + "\t\t\t").split("\t", -1);
+      return new Sample(parts[0], Integer.parseInt(parts[1]), parts[2], parts[3], parts[4]);
+    }
+
+    Payload payload() {
+      return new Payload(
+          type,
+          ByteBuffer.wrap(
+              contents.isEmpty() ? body.getBytes(UTF_8) : Base64.getDecoder().decode(body)));
+    }
+
+    String key() {
+      return kind + '\t' + version + '\t' + type;
+    }
+
+    String line() {
+      return String.join("\t", key(), body, contents).stripTrailing();
+    }
+  }
+
+  private final TypeLogic<Object> logic;
+  private final int version;
+  private final List<Sample> today = new ArrayList<>();
+  private Object state;
+
+  /** The last command or query, which declares the type of its reply. */
+  private Payload call = new Payload("", Parts.NONE);
+
+  private MachineSamples(MachineType<?, ?> type, PayloadCodec codec) {
+    logic = MachineTypes.logicOf(type, codec);
+    version = logic.settings().version();
+    state = logic.empty();
+  }
+
+  /**
+   * @param file is created if it does not exist
+   * @param calls commands and queries; at least one. Let them cause each event and each timer
+   */
+  public static void check(MachineType<?, ?> type, Path file, Object... calls) {
+    new MachineSamples(type, new PayloadCodec(Thread.currentThread().getContextClassLoader()))
+        .run(file, calls);
+  }
+
+  /**
+   * The same for classes with a binding in Akka's serialization.
+   *
+   * @param system has these bindings; it needs no cluster
+   */
+  public static void check(
+      ActorSystem<?> system, MachineType<?, ?> type, Path file, Object... calls) {
+    new MachineSamples(type, new PayloadCodec(system)).run(file, calls);
+  }
+
+  private void run(Path file, Object[] calls) {
+    if (calls.length == 0) {
+      throw new IllegalArgumentException("pass at least one command for the samples in " + file);
+    }
+    try {
+      List<String> lines =
+          new ArrayList<>(Files.exists(file) ? Files.readAllLines(file) : List.of());
+      Set<String> known = verify(file, lines);
+      add("empty", logic.snapshot(logic.empty()));
+      Stream.of(calls).forEach(this::perform);
+      if (!today.stream().map(Sample::key).allMatch(known::contains)) {
+        today.forEach(it -> lines.add(it.line()));
+        Files.createDirectories(file.toAbsolutePath().getParent());
+        Files.writeString(file, String.join("\n", lines) + '\n');
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the keys of the samples. */
+  private Set<String> verify(Path file, List<String> lines) {
+    Set<String> known = new HashSet<>();
+    for (int i = 0; i < lines.size(); i++) {
+      try {
+        if (!lines.get(i).isBlank()) {
+          Sample sample = Sample.parse(lines.get(i));
+          known.add(sample.key());
+          Object value = replay(sample.kind(), sample.payload());
+          if (sample.version() == version && !sample.contents().isEmpty()) {
+            requireSame("its serializer reads", textOf(value), sample.contents());
+          }
+        }
+      } catch (RuntimeException e) {
+        throw new AssertionError(
+            "Today's code does not read line %d of %s as it was written: %s%n%s"
+                .formatted(i + 1, file, e.getMessage(), lines.get(i)),
+            e);
+      }
+    }
+    return known;
+  }
+
+  private void perform(Object message) {
+    add(message instanceof Command ? "command" : "query", logic.encodeCall(message));
+    if (!(message instanceof Command)) {
+      add("answer", logic.query(state, call));
+      return;
+    }
+    var decision =
+        logic.decide(state, call, new MachineLogic.Context("sample", today.size(), 0, version));
+    decision.events().forEach(it -> add("event", it));
+    decision.timers().stream()
+        .filter(it -> it.command() != null)
+        .forEach(it -> add("timer", it.command()));
+    add("reply", decision.reply().apply(state));
+    add("state", logic.snapshot(state));
+  }
+
+  private void add(String kind, Payload payload) {
+    Object value = replay(kind, payload);
+    boolean isJson = !payload.type().contains("#");
+    ByteBuffer bytes = payload.bytes().duplicate();
+    String body = UTF_8.decode(isJson ? bytes : Base64.getEncoder().encode(bytes)).toString();
+    today.add(new Sample(kind, version, payload.type(), body, isJson ? "" : textOf(value)));
+  }
+
+  /** Takes one step of a history, and returns the sample's value. */
+  private Object replay(String kind, Payload sample) {
+    return switch (kind) {
+      case "empty" -> {
+        state = logic.restore(sample);
+        if (!logic.wasEmpty(sample)) {
+          throw new IllegalArgumentException(
+              "the empty state has changed; declare Migration.changeEmptyState");
+        }
+        yield state;
+      }
+      case "command", "query" -> {
+        call = sample;
+        yield logic.decodeCall(sample);
+      }
+      case "event" -> {
+        state = logic.apply(state, sample);
+        yield logic.decodeEvent(sample);
+      }
+      case "timer" -> logic.decodeCall(sample);
+      case "reply" -> replyOf(sample);
+      case "state" -> requireSame("the events give", state, logic.restore(sample));
+      case "answer" ->
+          requireSame("the query gives", replyOf(logic.query(state, call)), replyOf(sample));
+      default -> throw new IllegalArgumentException("'" + kind + "' is no kind of sample");
+    };
+  }
+
+  private Object replyOf(Payload reply) {
+    return logic.decodeReply(logic.decodeCall(call), reply);
+  }
+
+  private static Object requireSame(String source, Object now, Object stored) {
+    if (!Values.same(now, stored)) {
+      throw new IllegalArgumentException(
+          "%s %s instead of %s; if you intend that, delete the line"
+              .formatted(source, textOf(now), textOf(stored)));
+    }
+    return stored;
+  }
+
+  private static String textOf(Object value) {
+    return Contents.of(value).replaceAll("[\\s\\p{Cs}]", " ").strip();
+  }
+}
