@@ -18,19 +18,34 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class TailCache {
 
-  /** Maximum memory for all caches of a node, in bytes. */
+  /**
+   * Maximum memory for all caches of a node, in bytes. An eighth is reserved for small caches. A
+   * cache evicts only its own batches, so a few large ones would otherwise send the readers of all
+   * other logs to the disk.
+   */
   public static final class Budget {
     private final long maxBytes;
     private final AtomicLong used = new AtomicLong();
+    private final AtomicLong usedBySmall = new AtomicLong();
 
     public Budget(long maxBytes) {
       this.maxBytes = maxBytes;
     }
 
-    private boolean isExceeded() {
-      return used.get() > maxBytes;
+    private boolean isExceeded(long cacheBytes) {
+      long reserved = maxBytes / 8;
+      return cacheBytes > SMALL_BYTES
+          ? used.get() > maxBytes - reserved
+          : used.get() > maxBytes && usedBySmall.get() > reserved;
+    }
+
+    private void resized(long from, long to) {
+      used.addAndGet(to - from);
+      usedBySmall.addAndGet((to > SMALL_BYTES ? 0 : to) - (from > SMALL_BYTES ? 0 : from));
     }
   }
+
+  private static final int SMALL_BYTES = 64 << 10;
 
   /** Maximum memory for one log. */
   private static final int MAX_BYTES = 4 << 20;
@@ -83,7 +98,7 @@ public final class TailCache {
       batches.put(batch.baseOffset(), batch);
       count(batch.sizeInBytes());
     }
-    while (batches.size() > 1 && (bytes > MAX_BYTES || budget.isExceeded())) {
+    while (batches.size() > 1 && (bytes > MAX_BYTES || budget.isExceeded(bytes))) {
       removeFirst();
     }
   }
@@ -121,8 +136,8 @@ public final class TailCache {
   }
 
   private void count(long change) {
+    budget.resized(bytes, bytes + change);
     bytes += change;
-    budget.used.addAndGet(change);
   }
 
   /**

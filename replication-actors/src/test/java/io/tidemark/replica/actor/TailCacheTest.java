@@ -151,4 +151,18 @@ class TailCacheTest {
 
     assertEquals(event, read);
   }
+
+  @Test
+  void a_log_with_small_batches_keeps_them_while_another_log_fills_the_cache() {
+    TailCache.Budget budget = new TailCache.Budget(1 << 20);
+    new TailCache(budget).append(RecordBatches.list(stored(0, 0, "x".repeat(1 << 20))), 0);
+    TailCache small = new TailCache(budget);
+
+    for (int offset = 0; offset < 10_000; offset++) {
+      small.append(RecordBatches.list(numbered(0, offset, 1)), 0);
+    }
+
+    assertNotNull(small.read(9_900, 10_000, 1 << 20));
+    assertNull(small.read(8_000, 10_000, 1 << 20));
+  }
 }
