@@ -38,6 +38,7 @@ import picocli.CommandLine.Command;
       BackupCommand.class,
       CostCommand.class,
       IdleCommand.class,
+      BusyCommand.class,
       BudgetCommand.class,
       ScaleCommand.class
     })

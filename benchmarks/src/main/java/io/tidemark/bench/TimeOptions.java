@@ -11,7 +11,7 @@ final class TimeOptions {
       names = "--seconds",
       paramLabel = "S",
       description = "How long it is measured (default: ${DEFAULT-VALUE}).")
-  private int seconds = 20;
+  private int seconds;
 
   @Option(
       names = "--warmup",
@@ -19,7 +19,17 @@ final class TimeOptions {
       description =
           "How long the same is done before it is measured, for the JIT compilers (default:"
               + " ${DEFAULT-VALUE}).")
-  private int warmup = 15;
+  private int warmup;
+
+  TimeOptions() {
+    this(15, 20);
+  }
+
+  /** With other defaults. */
+  TimeOptions(int warmup, int seconds) {
+    this.warmup = warmup;
+    this.seconds = seconds;
+  }
 
   /** Call it first. */
   void check(ClusterOptions cluster) {
