@@ -22,6 +22,11 @@ final class DiskHealth {
   /** So much new space on a full disk is a reason to retry the logs that have failed. */
   private static final long NEW_SPACE_BYTES = 1 << 20;
 
+  /** A write or flush that lasts this long makes the disk a suspect, for {@link #SUSPECT_NANOS}. */
+  private static final long SLOW_STEP_NANOS = 100_000_000;
+
+  private static final long SUSPECT_NANOS = 1_000_000_000;
+
   private enum State {
     HEALTHY,
     FULL,
@@ -33,6 +38,7 @@ final class DiskHealth {
   private final long limitNanos;
   private State state = State.HEALTHY;
   private long busyNanos;
+  private long suspectUntil = Long.MIN_VALUE;
   private long slowUntil = Long.MIN_VALUE;
 
   /** The least free space since the last retry; the maximum while the disk is not full. */
@@ -46,9 +52,15 @@ final class DiskHealth {
     this.limitNanos = limitNanos;
   }
 
-  /** A slow disk is tried again after a while. It leads only after it has kept up as a follower. */
+  /**
+   * A leader's writes also wait in mailboxes and for a processor. So its report counts only if the
+   * disk itself has taken long. A slow disk is tried again after a while. It leads only after it
+   * has kept up as a follower.
+   */
   void isSlow(long now) {
-    slowUntil = now + 2 * limitNanos;
+    if (now < suspectUntil) {
+      slowUntil = now + 2 * limitNanos;
+    }
   }
 
   /** Returns whether the disk's state has changed. */
@@ -56,6 +68,9 @@ final class DiskHealth {
     // If the last check saw nothing, it was the process that stood still.
     boolean hangs = disk.busyNanos() >= limitNanos && busyNanos >= limitNanos / 2;
     busyNanos = disk.busyNanos();
+    if (busyNanos >= SLOW_STEP_NANOS) {
+      suspectUntil = now + SUSPECT_NANOS;
+    }
     State before = state;
     if (hangs) {
       state = State.HANGING;

@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.OffsetsForLeaderEpochRequest;
 import io.tidemark.protocol.OffsetsForLeaderEpochResponse;
 import io.tidemark.replication.LeaderCore;
+import io.tidemark.replication.PauseAwareTimer;
 import io.tidemark.replication.ReplicaEffect.Send;
 import io.tidemark.replication.ReplicaSettings;
 import io.tidemark.replication.Step;
@@ -44,7 +45,8 @@ final class LeadershipCheck {
   private final Map<Long, Integer> questions = new LinkedHashMap<>();
 
   private final RequestIds ids;
-  private long beganAt;
+  private final PauseAwareTimer silence = new PauseAwareTimer();
+  private boolean overdue;
   private long askAgainAt;
   private long expiresAt;
 
@@ -77,7 +79,8 @@ final class LeadershipCheck {
     }
     covered = waiting.size();
     isr.electable().forEach(replica -> questions.put(ids.next(), replica));
-    beganAt = step.now();
+    silence.start(step.now());
+    checkSilence(step);
     expiresAt = step.now() + settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
     ask(step);
     settle(step);
@@ -133,19 +136,25 @@ final class LeadershipCheck {
     if (covered > 0 && step.now() >= expiresAt) {
       takeCovered().forEach(each -> fail(each, ErrorCode.OFFSET_NOT_AVAILABLE, step));
       next(step);
-    } else if (covered > 0 && step.now() >= askAgainAt) {
-      long limit = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
-      // After a pause of this leader, the answers may still wait in its mailbox.
-      boolean wasPaused = step.now() - askAgainAt >= limit;
-      if (step.now() - beganAt >= limit && !wasPaused) {
-        slow.maybeRemoveSilent(questions.values(), leader, step);
+    } else if (covered > 0) {
+      checkSilence(step);
+      if (step.now() >= askAgainAt) {
+        ask(step);
       }
-      ask(step);
+    }
+  }
+
+  private void checkSilence(Step step) {
+    overdue =
+        silence.isOver(settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS, step.now());
+    if (overdue) {
+      slow.maybeRemoveSilent(questions.values(), leader, step);
     }
   }
 
   long nextDeadline() {
-    return covered == 0 ? Long.MAX_VALUE : Math.min(askAgainAt, expiresAt);
+    long next = overdue ? askAgainAt : Math.min(askAgainAt, silence.nextLook());
+    return covered == 0 ? Long.MAX_VALUE : Math.min(next, expiresAt);
   }
 
   void end(ErrorCode error, Step step) {

@@ -90,8 +90,7 @@ final class PartitionLeaderCore implements Role.Active {
     this.transactions = new PartitionTransactions(pendingProduces, settings, from.ids());
     this.uploads = from.archive() == null ? null : new Uploads(from.archive(), leader, writer);
     this.logStart = new LogStart(leader, isr, writer, uploads);
-    this.ownDisk =
-        new LeaderDiskLag(writer, settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS);
+    this.ownDisk = new LeaderDiskLag(writer, settings.slowWriteNanos());
     this.hold = new HighWatermarkHold(leader, writer);
     this.leadership = new LeadershipCheck(leader, isr, slow, settings, from.ids());
     for (int replica : view.state().replicas()) {

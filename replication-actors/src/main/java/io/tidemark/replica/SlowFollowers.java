@@ -16,9 +16,12 @@ import java.util.Map;
  * follower is <i>late</i> while it has lacked records of the majority for too long. It is then
  * <i>on probation</i> until it has not been late for a pause.
  *
- * <p>Three rules keep the ISR from flapping. The limit grows with the time that the majority itself
- * needs, as under full load. The leader's own pauses do not count. And the pause grows when a
- * follower is late again soon.
+ * <p>A busy follower is slow now and then, and a sick one each time. So the delays of slow writes
+ * in a row add up, and one quick write clears them.
+ *
+ * <p>Three more rules keep the ISR from flapping. The limit grows with the time that the majority
+ * itself needs, as under full load. The leader's own pauses do not count. And the pause grows when
+ * a follower is late again soon.
  */
 class SlowFollowers {
   private static final long NOTHING = -1;
@@ -39,15 +42,31 @@ class SlowFollowers {
   private static final int LONGEST_PAUSES = 30;
 
   /** Each quicker write lowers the usual time by this fraction. */
-  private static final int DECAY = 8;
+  private static final int DECAY = 16;
+
+  /** On full cores, a healthy follower may acknowledge nothing for this many usual times. */
+  private static final int SILENT_TIMES = 8;
+
+  /** Its delays may add up to this many, because it needs several fetches for a backlog. */
+  private static final int SLOW_TIMES = 32;
 
   /** One incarnation of a follower. */
   private static final class Follower {
     private final long brokerEpoch;
-    private final PauseAwareTimer patience = new PauseAwareTimer();
+
+    /** Runs while it owes records, from its last acknowledgement. */
+    private final PauseAwareTimer timer = new PauseAwareTimer();
 
     /** The majority's end offset that this follower has to reach next. */
     private long owed = NOTHING;
+
+    private long endOffset;
+
+    /** Whether it has acknowledged a part of what it owes. */
+    private boolean hasBacklog;
+
+    /** How long it has held up records since its last quick write, without the current wait. */
+    private long delayNanos;
 
     private boolean late;
     private boolean onProbation;
@@ -63,6 +82,7 @@ class SlowFollowers {
   private final Map<Integer, Follower> followers = new HashMap<>();
   private final InSyncReplicas isr;
   private final long leastNanos;
+  private final long heldBackNanos;
   private final long mostNanos;
   private final long firstFetchNanos;
   private final long firstPauseNanos;
@@ -80,7 +100,8 @@ class SlowFollowers {
     this.isr = isr;
     // With a minimum size, the leader itself holds back a follower's fetch.
     long heldBackMs = settings.fetchMinBytes() > 1 ? settings.idleWaitMaxMs() : 0;
-    leastNanos = (settings.slowFollowerTimeMaxMs() + heldBackMs) * ReplicaSettings.NANOS_PER_MS;
+    leastNanos = settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
+    heldBackNanos = heldBackMs * ReplicaSettings.NANOS_PER_MS;
     mostNanos = settings.flushTimeMaxMs() * ReplicaSettings.NANOS_PER_MS;
     firstFetchNanos = settings.requestTimeoutMs() * ReplicaSettings.NANOS_PER_MS;
     firstPauseNanos = Math.min(MOST_FIRST_PAUSE_NANOS, FIRST_PAUSE_LIMITS * leastNanos);
@@ -134,7 +155,7 @@ class SlowFollowers {
     if (maySpare(isr.size() - punctualMembers(), step)) {
       isr.remove(
           isr.view().state().isr().stream().filter(this::isLate).toList(),
-          "for %d ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
+          "for at least %d ms (slow-follower-time-max), they have held up records that the others had; they return when they keep up"
               .formatted(leastNanos / ReplicaSettings.NANOS_PER_MS),
           leader,
           step);
@@ -206,9 +227,10 @@ class SlowFollowers {
     }
   }
 
-  /** How long a majority needs for new records. */
-  long majorityNanos() {
-    return Math.max(lastNanos, usualNanos);
+  /** How long a follower may hold up records. It grows with the time that the majority needs. */
+  long limitNanos(int usualTimes) {
+    long scaled = PauseAwareTimer.limit(usualTimes * usualNanos, lastNanos);
+    return Math.max(leastNanos, Math.min(scaled, mostNanos));
   }
 
   /**
@@ -226,6 +248,9 @@ class SlowFollowers {
     }
     boolean wasLate = it.late;
     boolean wasOnProbation = it.onProbation;
+    if (progress.endOffset() != it.endOffset) {
+      acknowledged(it, progress.endOffset(), now);
+    }
     if (progress.endOffset() >= it.owed || !(holdsUp || it.onProbation)) {
       it.owed = NOTHING;
       if (it.late) {
@@ -236,23 +261,46 @@ class SlowFollowers {
     it.onProbation &= it.late || now < it.probationUntil;
     if (it.owed == NOTHING && progress.endOffset() < majorityEnd && (holdsUp || it.onProbation)) {
       it.owed = majorityEnd;
-      it.patience.start(now);
+      it.hasBacklog = false;
+      it.timer.start(now);
     }
-    if (it.owed != NOTHING && !it.late && isOver(it.patience, limitFor(progress), now)) {
+    if (it.owed != NOTHING && !it.late && isOver(it.timer, limitFor(it, progress), now)) {
       it.late = true;
       beginProbation(it, now);
     }
     return it.late != wasLate || it.onProbation != wasOnProbation;
   }
 
-  boolean isOver(PauseAwareTimer patience, long limit, long now) {
-    return patience.isOver(limit, now);
+  boolean isOver(PauseAwareTimer timer, long limit, long now) {
+    return timer.isOver(limit, now);
+  }
+
+  /** On probation, a write must be twice as quick. Else a disk near the limit would come and go. */
+  private long quickNanos(boolean strict) {
+    long limit = limitNanos(SILENT_TIMES);
+    long least = limit / ReplicaSettings.SLOW_WRITES / (strict ? 2 : 1);
+    return heldBackNanos + Math.min(PauseAwareTimer.limit(least, lastNanos), limit);
+  }
+
+  private void acknowledged(Follower it, long endOffset, long now) {
+    long waited = it.owed == NOTHING ? 0 : it.timer.waitedNanos(now);
+    it.hasBacklog = endOffset < it.owed;
+    boolean keepsUp = !it.late && !it.hasBacklog && waited < quickNanos(it.onProbation);
+    it.delayNanos = keepsUp ? 0 : it.delayNanos + waited;
+    it.endOffset = endOffset;
+    it.timer.start(now);
   }
 
   /** Before its first fetch, a follower must learn of the epoch, and perhaps create its log. */
-  private long limitFor(FollowerProgress progress) {
-    long least = progress.hasFetched() ? leastNanos : Math.max(leastNanos, firstFetchNanos);
-    return Math.min(PauseAwareTimer.limit(least, majorityNanos()), Math.max(least, mostNanos));
+  private long limitFor(Follower it, FollowerProgress progress) {
+    long silence = heldBackNanos + limitNanos(SILENT_TIMES);
+    if (!progress.hasFetched()) {
+      return Math.max(silence, firstFetchNanos);
+    }
+    long left = heldBackNanos + limitNanos(SLOW_TIMES) - it.delayNanos;
+    // The next write may be the quick one that clears the delays.
+    long chance = it.hasBacklog ? ReplicaSettings.NANOS_PER_MS : quickNanos(true);
+    return Math.min(silence, Math.max(left, chance));
   }
 
   private void beginProbation(Follower it, long now) {
@@ -292,7 +340,7 @@ class SlowFollowers {
     long next = Long.MAX_VALUE;
     for (Follower it : followers.values()) {
       if (!it.late && it.owed != NOTHING) {
-        next = Math.min(next, it.patience.nextLook());
+        next = Math.min(next, it.timer.nextLook());
       }
       if (!it.late && it.onProbation) {
         next = Math.min(next, it.probationUntil);

@@ -12,7 +12,7 @@ public final class LeaderDiskLag {
 
   private final LogWriter writer;
   private final long leastNanos;
-  private final PauseAwareTimer patience = new PauseAwareTimer();
+  private final PauseAwareTimer timer = new PauseAwareTimer();
 
   /** How long the followers needed for the append in flight. */
   private long followersNanos = NEVER;
@@ -36,16 +36,23 @@ public final class LeaderDiskLag {
    * @param followersEnd the followers that could do without this leader have flushed up to here
    */
   public boolean lags(long followersEnd, long now) {
-    if (!lags && writer.isBusy() && followersEnd > writer.log().endOffset()) {
+    if (!lags && haveWholeAppend(followersEnd)) {
       if (followersNanos == NEVER) {
         followersNanos = Math.max(0, now - writer.startedAt());
-        patience.start(now);
+        timer.start(now);
       }
-      lags = patience.isOver(PauseAwareTimer.limit(leastNanos, followersNanos), now);
+      lags = timer.isOver(PauseAwareTimer.limit(leastNanos, followersNanos), now);
     } else if (!lags) {
       followersNanos = NEVER;
     }
     return lags;
+  }
+
+  /** Under load, one append is as large as several fetches. A part of it is no fair comparison. */
+  private boolean haveWholeAppend(long followersEnd) {
+    return writer.isBusy()
+        && followersEnd > writer.log().endOffset()
+        && followersEnd >= writer.withInFlight().endOffset();
   }
 
   /** Since when each write has been slow, without the idle time between them. */
@@ -63,6 +70,6 @@ public final class LeaderDiskLag {
   }
 
   public long nextDeadline() {
-    return lags || followersNanos == NEVER ? Long.MAX_VALUE : patience.nextLook();
+    return lags || followersNanos == NEVER ? Long.MAX_VALUE : timer.nextLook();
   }
 }

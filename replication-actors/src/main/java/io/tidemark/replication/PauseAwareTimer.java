@@ -30,9 +30,13 @@ public final class PauseAwareTimer {
   /** Returns whether the wait has reached the limit, which may differ from look to look. */
   public boolean isOver(long limit, long now) {
     limitNanos = limit;
-    waitedNanos += Math.max(0, Math.min(now - lookedAt, limit / LOOKS * 3 / 2));
+    waitedNanos = waitedNanos(now);
     lookedAt = now;
     return waitedNanos >= limit;
+  }
+
+  public long waitedNanos(long now) {
+    return waitedNanos + Math.max(0, Math.min(now - lookedAt, limitNanos / LOOKS * 3 / 2));
   }
 
   /** When {@link #isOver} must be called again. */

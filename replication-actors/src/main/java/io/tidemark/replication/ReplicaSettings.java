@@ -41,10 +41,13 @@ public record ReplicaSettings(
   /** The same interval for a follower that may have readers. */
   public static final long HIGH_WATERMARK_READERS_INTERVAL_NANOS = 5_000_000;
 
+  /** So many slow writes in a row use up {@link #slowFollowerTimeMaxMs}. */
+  public static final int SLOW_WRITES = 4;
+
   public static final long NANOS_PER_MS = 1_000_000;
 
   public static final ReplicaSettings DEFAULT =
-      new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000, 200, 5_000);
+      new ReplicaSettings(1 << 20, 500, 1, 30_000, 2_000, 50, 16 << 20, 30_000, 800, 5_000);
 
   /** Settings under which only the lag time limits how long a slow disk is waited for. */
   public ReplicaSettings(
@@ -75,5 +78,10 @@ public record ReplicaSettings(
    */
   public int idleWaitMaxMs() {
     return (int) Math.max(fetchMaxWaitMs, Math.min(IDLE_WAIT_MAX_MS, lagTimeMaxMs / 3 - 1));
+  }
+
+  /** One write of a replica is slow if it ends this long after those of the others. */
+  public long slowWriteNanos() {
+    return slowFollowerTimeMaxMs * NANOS_PER_MS / SLOW_WRITES;
   }
 }

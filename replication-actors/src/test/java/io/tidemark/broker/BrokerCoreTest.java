@@ -134,6 +134,18 @@ class BrokerCoreTest {
     assertTrue(effects.toString().contains("hangs: a write or flush has not ended for 5000 ms"));
   }
 
+  @Test
+  void a_broker_blames_its_disk_for_late_writes_only_if_the_disk_itself_takes_long() {
+    give(new BrokerInput.DiskChecked(20 * MS, false, 1 << 30));
+    give(new ReplicaNotice.DiskIsSlow());
+    give(new BrokerInput.DiskChecked(150 * MS, false, 1 << 30));
+    assertFalse(effects.toString().contains("is slow"));
+
+    give(new ReplicaNotice.DiskIsSlow());
+    give(new BrokerInput.DiskChecked(0, false, 1 << 30));
+    assertTrue(effects.toString().contains("is slow"));
+  }
+
   private List<PartitionId> views() {
     return effects.stream()
         .filter(BrokerEffect.TakeView.class::isInstance)

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.protocol.ListOffsetsRequest;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -41,23 +42,28 @@ class SlowFollowerScenariosTest {
     return Set.copyOf(scenario.state().isr());
   }
 
-  /** Returns when the follower has the record, which it missed for 200 ms. */
   private void holdUpOneWrite(int follower) {
+    holdUpOneWrite(follower, 800);
+  }
+
+  /** Returns when the follower has the record, which it missed for this time. */
+  private void holdUpOneWrite(int follower, int millis) {
     scenario.produce(A, Acks.ALL, "record");
+    scenario.persisted(A);
     ReplicaScenario.Packet late = scenario.intercept(it -> it.to() == follower);
     scenario.pump();
-    pass(200);
+    pass(millis);
     scenario.deliver(late);
     scenario.pump();
   }
 
   @Test
-  void a_follower_leaves_after_it_has_held_up_a_write_for_200_ms() {
+  void a_follower_leaves_after_it_has_held_up_a_write_for_800_ms() {
     lead(2);
     scenario.isolate(C);
     long token = write();
 
-    pass(190);
+    pass(790);
     assertNull(scenario.answerTo(token));
     pass(10);
 
@@ -67,13 +73,13 @@ class SlowFollowerScenariosTest {
   }
 
   @Test
-  void a_follower_leaves_after_it_has_held_up_a_read_of_the_latest_offset_for_500_ms() {
+  void a_follower_leaves_after_it_has_held_up_a_read_of_the_latest_offset_for_800_ms() {
     lead(2);
     scenario.isolate(C);
     long token = scenario.askOffset(A, ListOffsetsRequest.Position.LATEST, 0);
     scenario.pump();
 
-    pass(490);
+    pass(790);
     assertNull(scenario.listed(token));
     pass(10);
 
@@ -177,7 +183,7 @@ class SlowFollowerScenariosTest {
     scenario.isolate(B);
     long token = write();
 
-    pass(200);
+    pass(800);
 
     assertEquals(ErrorCode.NONE, scenario.errorOf(token));
     assertEquals(Set.of(A, C), isr());
@@ -194,5 +200,92 @@ class SlowFollowerScenariosTest {
     scenario.pump();
 
     assertEquals(Set.of(A, C), isr());
+  }
+
+  @Test
+  void a_busy_follower_stays_although_it_holds_up_most_writes() {
+    lead(2);
+    for (int i = 0; i < 10; i++) {
+      for (int millis : new int[] {600, 150, 300, 400, 0}) {
+        holdUpOneWrite(C, millis);
+      }
+    }
+
+    assertEquals(List.of(), scenario.replica(A).warnings);
+  }
+
+  @Test
+  void a_follower_that_is_slow_each_time_leaves_when_its_delays_add_up_to_800_ms() {
+    lead(2);
+    for (int i = 0; i < 3; i++) {
+      assertEquals(Set.of(A, B, C), isr());
+      holdUpOneWrite(C, 300);
+    }
+
+    assertEquals(Set.of(A, B), isr());
+  }
+
+  @Test
+  void a_follower_near_the_limit_returns_only_when_it_is_clearly_quicker() {
+    lead(2);
+    holdUpOneWrite(C);
+    for (int i = 0; i < 50; i++) {
+      holdUpOneWrite(C, 150);
+    }
+    assertEquals(Set.of(A, B), isr());
+
+    for (int i = 0; i < 50; i++) {
+      holdUpOneWrite(C, 50);
+    }
+    assertEquals(Set.of(A, B, C), isr());
+  }
+
+  @Test
+  void a_follower_has_eight_times_as_long_as_a_busy_majority_usually_needs() {
+    lead(2);
+    allNeed(300);
+    scenario.isolate(C);
+    write();
+
+    pass(2_000);
+    assertEquals(Set.of(A, B, C), isr());
+    pass(400);
+    assertEquals(Set.of(A, B), isr());
+  }
+
+  @Test
+  void beside_a_busy_majority_a_slow_follower_has_longer_than_a_silent_one() {
+    lead(2);
+    allNeed(100);
+    for (int i = 0; i < 4; i++) {
+      holdUpOneWrite(C, 400);
+    }
+    assertEquals(Set.of(A, B, C), isr());
+
+    holdUpOneWrite(C, 800);
+    assertEquals(Set.of(A, B), isr());
+  }
+
+  @Test
+  void a_follower_with_quick_writes_leaves_when_its_backlog_takes_over_800_ms() {
+    lead(2);
+    scenario.isolate(C);
+    for (int i = 0; i < 30; i++) {
+      write();
+    }
+    for (int offset = 1; offset <= 20; offset++) {
+      pass(50);
+      scenario.fetchAs(C, A, offset, 1);
+    }
+
+    assertEquals(Set.of(A, B), isr());
+  }
+
+  private void allNeed(int millis) {
+    for (int i = 0; i < 2; i++) {
+      scenario.produce(A, Acks.ALL, "record");
+      scenario.pass(millis);
+      scenario.pump();
+    }
   }
 }

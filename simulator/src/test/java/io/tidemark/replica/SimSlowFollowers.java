@@ -48,15 +48,16 @@ public final class SimSlowFollowers {
       }
 
       @Override
-      long majorityNanos() {
-        return mistake == Mistake.FIXED_LIMIT ? 0 : super.majorityNanos();
+      long limitNanos(int usualTimes) {
+        return mistake == Mistake.FIXED_LIMIT
+            ? settings.slowFollowerTimeMaxMs() * ReplicaSettings.NANOS_PER_MS
+            : super.limitNanos(usualTimes);
       }
 
       @Override
-      boolean isOver(PauseAwareTimer patience, long limit, long now) {
-        boolean paused = now - patience.nextLook() >= limit;
-        return super.isOver(patience, limit, now)
-            || (paused && mistake == Mistake.OWN_PAUSE_COUNTS);
+      boolean isOver(PauseAwareTimer timer, long limit, long now) {
+        boolean paused = now - timer.nextLook() >= limit * 3 / 4;
+        return super.isOver(timer, limit, now) || (paused && mistake == Mistake.OWN_PAUSE_COUNTS);
       }
     };
   }

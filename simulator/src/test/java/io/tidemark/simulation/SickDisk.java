@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
  * min ISR, the time that writes wait, and how often the ISR shrinks.
  */
 final class SickDisk {
-  static final long FOLLOWER_WAIT = 500 * MS;
+  static final long FOLLOWER_WAIT = 1_000 * MS;
   static final long LEADER_WAIT = 6_000 * MS;
   static final long SPACE_WAIT = 3_000 * MS;
   private static final long DURATION = 12_000 * MS;
@@ -29,12 +29,12 @@ final class SickDisk {
     SLOW(1),
     FULL(1),
     SUSPENDED(1),
-    /** The node pauses for 0.3 s every 3 s. The second probation outlasts that interval. */
+    /** The node pauses for 0.9 s every 3 s. The second probation outlasts that interval. */
     LONG_PAUSES(2),
-    /** Each node pauses for up to 150 ms, about once a second. */
+    /** One node after the other pauses for up to 0.6 s, as on a busy machine. */
     SHORT_PAUSES(0),
     /**
-     * The leader of the first partition pauses for up to 0.8 s, while a follower is a little slow.
+     * The leader of the first partition pauses for up to 0.95 s, while a follower is a little slow.
      */
     LEADER_PAUSES(0),
     /** On each node, a flush takes the same 0.1 to 0.7 s. */
@@ -130,12 +130,12 @@ final class SickDisk {
         pass(DURATION);
       }
       case SUSPENDED -> pause(sick, 3_000 * MS, 3_000 * MS);
-      case LONG_PAUSES -> repeat(() -> pause(sick, 300 * MS, 3_000 * MS));
+      case LONG_PAUSES -> repeat(() -> pause(sick, 900 * MS, 3_000 * MS));
       case SHORT_PAUSES ->
-          repeat(() -> pause(salt.oneOf(sim.nodes()), salt.below(150 * MS), 300 * MS));
+          repeat(() -> pause(salt.oneOf(sim.nodes()), salt.below(600 * MS), 900 * MS));
       case LEADER_PAUSES -> {
         sim.node(sick.id % 3 + 1).flushNanos = 40 * MS;
-        repeat(() -> pause(sick, salt.between(300, 800) * MS, 1_500 * MS));
+        repeat(() -> pause(sick, salt.between(600, 950) * MS, 1_500 * MS));
       }
       case ALL_SLOW -> slowAll(salt.between(100, 700) * MS, DURATION);
       case SLOW_ELECTION -> slowElection();
@@ -272,9 +272,7 @@ final class SickDisk {
     int count = shrinks.merge(partition, 1, Integer::sum);
     // A failed log that min ISR needs is tried again and again.
     boolean isRetried = kind == Kind.FULL && !hasSpareReplica();
-    // A disk that is within the limit for most writes returns, after pauses of 2 and of 8 s.
-    boolean isNearLimit = kind == Kind.SLOW && sick.flushNanos < 200 * MS;
-    int allowed = isNearLimit ? 3 : (followsPausedNode ? Kind.LONG_PAUSES : kind).shrinks;
+    int allowed = (followsPausedNode ? Kind.LONG_PAUSES : kind).shrinks;
     if (!isRetried && count > allowed) {
       throw new Violation(
           "33",

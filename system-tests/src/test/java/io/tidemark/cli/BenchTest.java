@@ -93,8 +93,7 @@ class BenchTest {
     Path output = dir.resolve("chaos");
     CommandLineProcess bench =
         start(
-            "chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180"
-                + " --node-option=-Dtidemark.replication.slow-follower-time-max=5s --output "
+            "chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --output "
                 + output);
 
     // Three waits, since a busy machine needs a minute or two for each part.

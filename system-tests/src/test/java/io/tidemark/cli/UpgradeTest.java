@@ -85,7 +85,6 @@ class UpgradeTest {
                 "--node-option=-XX:-BytecodeVerificationRemote",
                 // A busy machine may stop a healthy node for seconds.
                 "--node-option=-Dtidemark.controller.session-timeout=10s",
-                "--node-option=-Dtidemark.replication.slow-follower-time-max=5s",
                 "--node-option=-Dakka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout=30s",
                 "--node-option=-Dakka.coordinated-shutdown.phases.cluster-exiting.timeout=30s"));
 

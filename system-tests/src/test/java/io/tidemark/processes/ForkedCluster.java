@@ -59,10 +59,6 @@ public final class ForkedCluster implements Brokers {
 
   private List<String> optionsOf(int id, List<String> common) {
     List<String> options = new ArrayList<>(common);
-    if (faults.isEmpty()) {
-      // On a busy machine, a healthy follower is sometimes slow. A test's own option comes later.
-      options.add(0, "-Dtidemark.replication.slow-follower-time-max=30s");
-    }
     if (kafkaPorts) {
       options.add("-Dtidemark.kafka.port=" + port(id));
     }

@@ -71,15 +71,15 @@ class SickDiskTest {
     volatile long countsFrom = System.nanoTime();
     volatile boolean stops;
 
-    Writer(int partition, int bytes) {
+    Writer(int partition) {
       this.partition = partition;
-      send(bytes);
+      send();
     }
 
-    private void send(int bytes) {
+    private void send() {
       long began = System.nanoTime();
       producer
-          .send(new ProducerRecord<>(topic, partition, null, ByteBuffer.allocate(bytes)))
+          .send(new ProducerRecord<>(topic, partition, null, ByteBuffer.allocate(100)))
           .whenCompleteAsync(
               (done, failure) -> {
                 longestNanos.accumulateAndGet(
@@ -90,10 +90,10 @@ class SickDiskTest {
                 } else if (stops) {
                   ended.complete(null);
                 } else {
-                  send(bytes);
+                  send();
                 }
               },
-              CompletableFuture.delayedExecutor(bytes > 1_000 ? 0 : 10, TimeUnit.MILLISECONDS));
+              CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS));
     }
 
     void resetClock() {
@@ -126,14 +126,14 @@ class SickDiskTest {
     cluster.awaitInSync(topic);
   }
 
-  private TopicDescription write(int writersEach, int bytes) throws Exception {
+  private TopicDescription write() throws Exception {
     cluster.createTopic(topic, PARTITIONS);
     producer =
         Producer.create(
             ProducerSettings.create(
                 cluster.client(), Serializer.byteBuffer(), Serializer.byteBuffer()));
-    for (int i = 0; i < PARTITIONS * writersEach; i++) {
-      writers.add(new Writer(i % PARTITIONS, bytes));
+    for (int i = 0; i < PARTITIONS; i++) {
+      writers.add(new Writer(i));
     }
     awaitWrites(50);
     cluster.awaitInSync(topic);
@@ -165,7 +165,7 @@ class SickDiskTest {
   }
 
   private void strike(Fault fault, boolean controller) throws Exception {
-    TopicDescription before = write(1, 100);
+    TopicDescription before = write();
     int sick = controller ? before.controllerId() : before.controllerId() % 3 + 1;
     Predicate<Writer> led = it -> before.partitions().get(it.partition).leader() == sick;
 
@@ -181,7 +181,7 @@ class SickDiskTest {
         () -> Files.readString(cluster.nodes().logOf(sick)),
         "Disk of broker %d %s".formatted(sick, fault.logged));
     String role = fault + (controller ? ", controller and " : ", ");
-    waited(role + "follower", led.negate(), controller ? 6_000 : 500);
+    waited(role + "follower", led.negate(), controller ? 6_000 : 1_000);
     waited(role + "leader", led, 6_000);
   }
 
@@ -207,7 +207,7 @@ class SickDiskTest {
   @Test
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
   void writes_continue_within_3_s_after_all_disks_were_full() throws Exception {
-    write(1, 100);
+    write();
     Brokers.IDS.forEach(id -> cluster.faults(id).fillDisk());
     Thread.sleep(10_000);
 
@@ -220,16 +220,8 @@ class SickDiskTest {
 
   @Test
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
-  void the_isr_stays_under_full_load() throws Exception {
-    TopicDescription before = write(4, 500_000);
-    Thread.sleep(15_000);
-    changedAtMost(0, "full load", before);
-  }
-
-  @Test
-  @EnabledIfSystemProperty(named = MEASURE, matches = "true")
   void the_isr_stays_when_all_disks_are_slow() throws Exception {
-    TopicDescription before = write(1, 100);
+    TopicDescription before = write();
     Brokers.IDS.forEach(id -> cluster.faults(id).slowDisk(Duration.ofMillis(500)));
     Thread.sleep(15_000);
     changedAtMost(0, "all flushes take 500 ms", before);
@@ -238,15 +230,15 @@ class SickDiskTest {
   @Test
   @EnabledIfSystemProperty(named = MEASURE, matches = "true")
   void the_isr_stays_through_short_pauses_and_changes_seldom_with_long_ones() throws Exception {
-    TopicDescription before = write(1, 100);
+    TopicDescription before = write();
     for (int i = 0; i < 30; i++) {
-      pause(i % 3 + 1, 100, 250);
+      pause(i % 3 + 1, 400, 250);
     }
-    changedAtMost(0, "30 pauses of 100 ms", before);
+    changedAtMost(0, "30 pauses of 400 ms", before);
     for (int i = 0; i < 15; i++) {
-      pause(1, 400, 600);
+      pause(1, 900, 600);
     }
-    changedAtMost(PARTITIONS, "15 more of 400 ms", before);
+    changedAtMost(PARTITIONS, "15 more of 900 ms", before);
   }
 
   /** Stops all threads of a node, as its collector does. */

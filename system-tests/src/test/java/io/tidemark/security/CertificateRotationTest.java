@@ -86,7 +86,6 @@ class CertificateRotationTest {
             + """
 
         akka.remote.artery.ssl.rotating-keys-engine.ssl-context-cache-ttl = 2s
-        tidemark.controller.session-timeout = 10s
         tidemark.controller.leader-balance-interval = 1h
         """;
     // From a file, where a plain include would silently find nothing.

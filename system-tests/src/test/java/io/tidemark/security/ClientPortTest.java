@@ -77,7 +77,6 @@ class ClientPortTest {
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         akka.cluster.sharding.retry-interval = 100 ms
         tidemark { broker.id = 1, controller.voters = ["127.0.0.1:%1$d"], storage.directory = "%2$s" }
-        tidemark.controller.election-timeout = 100 ms
         tidemark.security.quotas.overrides = [{ principal = "User:guest", bytes-in = 200 kB }]
         """
             .formatted(FreePorts.find(1).get(0), dir.resolve("data"));

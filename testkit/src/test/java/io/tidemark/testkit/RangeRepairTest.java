@@ -58,7 +58,6 @@ class RangeRepairTest {
               """
               tidemark.storage.segment.max-size = %s
               tidemark.replication.tail-cache = 1 MiB
-              tidemark.controller { session-timeout = 10 s, fetch-timeout = 3 s }
               """
                   .formatted(MIB < 1024 ? "256 KiB" : "64 MiB"));
 
