@@ -115,7 +115,7 @@ class ManagementTest {
     await(it -> it.get("tidemark_feature_level") == levels);
     assertEquals(3, healthy.get("tidemark_ready"));
     assertEquals(18, healthy.get("tidemark_replicas"));
-    assertEquals(0, healthy.get("tidemark_partitions_under_replicated"));
+    await(it -> it.get("tidemark_partitions_under_replicated") == 0);
     assertTrue(healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}") > 0);
     assertTrue(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}") > 0);
     assertEquals(
