@@ -140,10 +140,7 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
 
   @Override
   public boolean isSameCommand(Payload first, Payload second) {
-    Object one = calls.decode(first);
-    Object other = calls.decode(second);
-    // The sets of two callers may have different orders.
-    return Values.same(one, other) || one instanceof Record && one.equals(other);
+    return Values.sameInAnyOrder(calls.decode(first), calls.decode(second));
   }
 
   @Override

@@ -31,7 +31,9 @@ final class CleanerShell {
         () ->
             replica.give(
                 new ReplicaInput.CheckCompaction(
-                    sim.now / MS, replica.node.space, sim.random.uuid())));
+                    sim.clocks.agreed(replica.node.broker()).reachedMs(),
+                    replica.node.space,
+                    sim.random.uuid())));
   }
 
   /** Most steps take no time, so that passes do not use up the steps of a simulation. */

@@ -186,6 +186,22 @@ class MachinesTest {
   }
 
   @Test
+  void a_key_refuses_another_command_until_it_expires() {
+    MachineRef<Long> kept = everywhere(COUNTER).refFor("refund");
+    MachineRef<Long> brief =
+        everywhere(counter("brief").withIdempotencyRetention(Duration.ofMillis(1)))
+            .refFor("refund");
+    await(kept.ask(new Add(30), "order-1"));
+    await(brief.ask(new Add(30), "order-1"));
+
+    assertEquals(
+        ErrorCode.IDEMPOTENCY_KEY_REUSED, failureOf(kept.ask(new Add(-10), "order-1")).error());
+    Awaitility.await()
+        .ignoreExceptions()
+        .until(() -> await(brief.ask(new Add(-10), "order-1")) == 20);
+  }
+
+  @Test
   void a_watch_sees_the_event_of_a_timer() {
     MachineRef<Long> counter = everywhere(COUNTER).refFor("watched");
     List<Long> seen = new CopyOnWriteArrayList<>();

@@ -21,6 +21,9 @@ public enum Values {
   /** Collections may have different classes. Their order counts if both keep one. */
   CONTENT,
 
+  /** Like {@link #CONTENT}, but the order of sets and maps never counts. */
+  ANY_ORDER,
+
   /** The second value is a copy, and must also keep each order that the first one keeps. */
   COPY,
 
@@ -42,6 +45,11 @@ public enum Values {
   /** Whether both have the same {@link #CONTENT}. */
   public static boolean same(Object one, Object other) {
     return CONTENT.match(one, other);
+  }
+
+  /** For the values of two callers, which may have filled their sets in different orders. */
+  public static boolean sameInAnyOrder(Object one, Object other) {
+    return ANY_ORDER.match(one, other);
   }
 
   /** Throws unless a serializer has returned a {@link #COPY}. */
@@ -119,6 +127,9 @@ public enum Values {
   }
 
   private boolean keepsOrder(Object value) {
+    if (this == ANY_ORDER && (isSet(value) || Container.isMap(value.getClass()))) {
+      return false;
+    }
     // Only for a copy, because the codec itself returns each Set.of as such a view.
     if (this == COPY && Container.viewedBy(value).hasCharacteristics(Spliterator.ORDERED)) {
       return true;

@@ -1,0 +1,75 @@
+package io.tidemark.machine;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.internal.PayloadCodec;
+import io.tidemark.machine.internal.TypeLogic;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Which commands may share an idempotency key. */
+class SameCommandTest {
+  record Ship(Set<String> items, List<String> stops, byte[] label) implements Command<Long, Long> {}
+
+  record Debit(long amount) implements Command<Long, Long> {}
+
+  record Credit(long amount) implements Command<Long, Long> {}
+
+  record Withdraw(long cents, String note) implements Command<Long, Long> {}
+
+  private final TypeLogic<Long> logic =
+      logicOf(
+          MachineType.of("shop", 0L)
+              .onCommand(Ship.class, (state, it, effect) -> effect.reply(state))
+              .onCommand(Debit.class, (state, it, effect) -> effect.reply(state))
+              .onCommand(Credit.class, (state, it, effect) -> effect.reply(state)));
+
+  private static TypeLogic<Long> logicOf(MachineType<?, Long> type) {
+    return type.logic(new PayloadCodec(SameCommandTest.class.getClassLoader()));
+  }
+
+  private Payload ship(String items, String stops) {
+    return logic.encodeCall(
+        new Ship(
+            new LinkedHashSet<>(List.of(items.split(""))),
+            List.of(stops.split("")),
+            new byte[] {1}));
+  }
+
+  @Test
+  void the_order_of_a_list_counts_but_not_that_of_a_set() {
+    assertNotEquals(ship("ab", "xy"), ship("ba", "xy"));
+    assertTrue(logic.isSameCommand(ship("ab", "xy"), ship("ba", "xy")));
+    assertFalse(logic.isSameCommand(ship("ab", "xy"), ship("ab", "yx")));
+  }
+
+  @Test
+  void another_class_or_amount_is_another_command() {
+    Payload debit = logic.encodeCall(new Debit(30));
+
+    assertFalse(logic.isSameCommand(debit, logic.encodeCall(new Credit(30))));
+    assertFalse(logic.isSameCommand(debit, logic.encodeCall(new Debit(31))));
+  }
+
+  @Test
+  void a_later_release_may_repeat_a_command_whose_class_it_has_changed() {
+    TypeLogic<Long> later =
+        logicOf(
+            MachineType.of("shop", 0L)
+                .onCommand(Withdraw.class, (state, it, effect) -> effect.reply(state))
+                .withMigration(
+                    Migration.toVersion(2)
+                        .renameClass("Debit", Withdraw.class)
+                        .renameField(Withdraw.class, "amount", "cents")
+                        .addField(Withdraw.class, "note", "")));
+    Payload first = logic.encodeCall(new Debit(30));
+
+    assertTrue(later.isSameCommand(first, later.encodeCall(new Withdraw(30, ""))));
+    assertFalse(later.isSameCommand(first, later.encodeCall(new Withdraw(30, "again"))));
+  }
+}
