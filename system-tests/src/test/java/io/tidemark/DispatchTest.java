@@ -131,7 +131,17 @@ class DispatchTest {
                   + " BrokerDied ConfirmSession CreateInternalTopic CreatePartitions CreateTopic"
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls RegisterBroker ReportReplicas RevokeLease"
-                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic"),
+                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"),
+          new Exemption(
+              "StateTopicGuard ControllerRequest",
+              "the others are no topic requests, or concern only replicas",
+              "ActivateBroker AddVoter AlterAcls AlterPartition AlterPartitionReassignment"
+                  + " AlterPartitions AlterSettings BrokerDied ConfirmSession CreateInternalTopic"
+                  + " DescribeBackups DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader"
+                  + " FinishRestore Heartbeat HostState InitProducerId ListAcls RaiseLevel"
+                  + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"
+                  + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
+                  + " UnregisterBroker"),
           new Exemption(
               "MemberGate QuorumEffect",
               "ControllerReplicaCore does the others",

@@ -2,9 +2,11 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tidemark.client.core.GapHeader;
 import io.tidemark.client.internal.RecordParts;
 import io.tidemark.protocol.AbortedRecords;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.record.RecordBatch;
 import io.tidemark.record.RecordBatches;
 import io.tidemark.record.RecordReader;
@@ -16,6 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,9 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   /** Whether the reader is at a record that was not passed yet. */
   private boolean isAtRecord;
 
+  /** The offset after the last passed record, also of earlier fetches. Null marks no gaps. */
+  private @Nullable AtomicLong expected;
+
   /**
    * Checks the checksums of all batches. Records before {@code from}, and from {@code until} on,
    * are left out.
@@ -63,6 +69,12 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
         AbortedRecords.drop(all, response.abortedTransactions()).stream()
             .filter(batch -> batch.recordCount() > 0)
             .toList();
+  }
+
+  /** Adds a {@link GapHeader} where a topic of machines has a gap. */
+  FetchedRecords markingGaps(AtomicLong ofReader) {
+    expected = TopicName.isOfMachines(topic) ? ofReader : null;
+    return this;
   }
 
   @Override
@@ -100,21 +112,31 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   <K, V> ConsumerRecord<K, V> peek(Deserializer<K> keys, Deserializer<V> values) {
     RecordReader current = requireNonNull(reader);
     long offset = current.offset();
+    long next = nextOffset(current);
     return new ConsumerRecord<>(
         topic,
         partition,
         offset,
-        current.isAtLast() ? hiddenEnd : offset + 1,
+        next,
         leaderEpoch,
         current.timestamp(),
         RecordParts.deserialize(RecordPart.KEY, keys, topic, partition, offset, current.key()),
         RecordParts.deserialize(
             RecordPart.VALUE, values, topic, partition, offset, current.value()),
-        current.headers(),
+        expected != null && next - expected.get() > 1
+            ? GapHeader.addTo(current.headers(), partition, expected.get(), next)
+            : current.headers(),
         topicId);
   }
 
+  private long nextOffset(RecordReader current) {
+    return current.isAtLast() ? hiddenEnd : current.offset() + 1;
+  }
+
   void skip() {
+    if (expected != null) {
+      expected.set(nextOffset(requireNonNull(reader)));
+    }
     isAtRecord = false;
   }
 

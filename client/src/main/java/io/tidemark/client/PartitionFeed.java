@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,9 @@ final class PartitionFeed {
   private final AtomicReference<Place> emitted = new AtomicReference<>(NOTHING);
 
   private volatile Place end = NOTHING;
+
+  /** For {@link FetchedRecords#markingGaps}; −1 before the first fetch. */
+  private final AtomicLong expected = new AtomicLong(-1);
 
   /**
    * @param topicId null when the group did not provide it
@@ -252,18 +256,20 @@ final class PartitionFeed {
   private Pair<Place, Optional<Fetched>> accept(
       ReaderActor.Served served, Place from, FetchMemory.Share share) {
     FetchResponse response = served.response();
+    expected.compareAndSet(-1, from.offset());
     Place next = from.behind(response);
     if (next.offset() <= from.offset()) {
       return Pair.create(next, Optional.empty());
     }
     var records =
         new FetchedRecords(
-            partition.topic(),
-            served.topicId(),
-            partition.partition(),
-            response,
-            from.offset(),
-            next.offset());
+                partition.topic(),
+                served.topicId(),
+                partition.partition(),
+                response,
+                from.offset(),
+                next.offset())
+            .markingGaps(expected);
     share.fetched(next.offset() - 1, response.records().remaining());
     return Pair.create(next, Optional.of(new Fetched(this, records, next.offset() - 1, share)));
   }

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -176,14 +177,18 @@ public final class PartitionReader {
    * exclusive.
    */
   public Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> source(long offset, long until) {
-    return Source.unfoldAsync(new Place(offset, -1), from -> next(from, until))
+    return Source.lazySingle(() -> new AtomicLong(offset))
+        .flatMapConcat(
+            expected ->
+                Source.unfoldAsync(new Place(offset, -1), from -> next(from, until, expected)))
         // Not mapConcat, which would decompress and build all records of an answer at once.
         .flatMapConcat(records -> Source.fromIterator(() -> records))
         // Resuming would drop the rest of an answer.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()));
   }
 
-  private CompletionStage<Optional<Pair<Place, FetchedRecords>>> next(Place from, long until) {
+  private CompletionStage<Optional<Pair<Place, FetchedRecords>>> next(
+      Place from, long until, AtomicLong expected) {
     if (from.offset() >= until) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -192,7 +197,13 @@ public final class PartitionReader {
             served -> {
               var records =
                   new FetchedRecords(
-                      topic, served.topicId(), partition, served.response(), from.offset(), until);
+                          topic,
+                          served.topicId(),
+                          partition,
+                          served.response(),
+                          from.offset(),
+                          until)
+                      .markingGaps(expected);
               return Optional.of(Pair.create(from.behind(served.response()), records));
             });
   }

@@ -26,6 +26,7 @@ import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.ControllerResponse.QuorumDescribed;
 import io.tidemark.protocol.ControllerResponse.TopicConfigs;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import io.tidemark.wire.BrokerMessage;
 import io.tidemark.wire.BrokerMessage.AskController;
 import io.tidemark.wire.ReplicaMessage;
@@ -120,6 +121,22 @@ public final class TidemarkAdmin {
   public CompletionStage<Void> deleteTopic(String topic) {
     return describeTopic(topic)
         .thenCompose(found -> change(topic, new DeleteTopic(topic, found.topicId())));
+  }
+
+  /**
+   * Deletes all machines of a type, with their events and timers. It needs DELETE on the type's
+   * topic. If the type starts again, it is empty, and its revisions are above all earlier ones.
+   *
+   * <p>Fails with {@link TopicException} while a registered node has started the type, even if that
+   * node is down. The type of the locks is never removed.
+   *
+   * @param type the type's name; {@code map.NAME} for a map
+   */
+  public CompletionStage<Void> removeMachineType(String type) {
+    String topic = TopicName.MACHINES + type;
+    return describeTopic(topic)
+        .thenCompose(
+            found -> change(topic, new ControllerRequest.RemoveMachineType(type, found.topicId())));
   }
 
   /**

@@ -49,7 +49,8 @@ public final class Effects<E, S> {
 
   /**
    * The log offset that this command's first event gets. It is higher than that of each earlier
-   * event of this machine. Use it as a revision or a fencing token.
+   * event of this machine. After a type was removed, a constant is added, so that the numbers never
+   * repeat. Use it as a revision or a fencing token.
    */
   public long offset() {
     return context.offset();

@@ -2,6 +2,7 @@ package io.tidemark.machine;
 
 import io.tidemark.client.core.SessionCall;
 import io.tidemark.client.internal.SessionClient;
+import io.tidemark.cluster.internal.Declaration;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.core.MachineCall;
 import io.tidemark.machine.core.MachineReply;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Turns calls to the machines of one type into calls of a session, and their results back. */
 final class MachineCalls {
@@ -32,7 +34,14 @@ final class MachineCalls {
   private final TypeLogic<?> logic;
   private final SessionClient client;
 
-  MachineCalls(TypeLogic<?> logic, SessionClient client) {
+  /** Null outside of the cluster, where a type declares nothing. */
+  private final @Nullable Declaration declared;
+
+  /** Why the last call was not routed. Only for the client's thread. */
+  private String conflict = "";
+
+  MachineCalls(TypeLogic<?> logic, SessionClient client, @Nullable Declaration declared) {
+    this.declared = declared;
     this.logic = logic;
     this.client = client;
   }
@@ -65,7 +74,7 @@ final class MachineCalls {
     client.call(
         new SessionCall(
             call.kind(),
-            count -> MachineCall.partitionOf(call.id(), count),
+            count -> route(call.id(), count),
             body,
             call.position(),
             call.timeout().toNanos(),
@@ -77,9 +86,19 @@ final class MachineCalls {
 
               @Override
               public void failed(ErrorCode error, boolean outcomeUnknown, String reason) {
-                result.completeExceptionally(failure(call, error, outcomeUnknown, reason));
+                String why = error == ErrorCode.INVALID_PARTITIONS ? conflict : reason;
+                result.completeExceptionally(failure(call, error, outcomeUnknown, why));
               }
             }));
+  }
+
+  /** The session fails a call for partition −1 with {@code INVALID_PARTITIONS}. */
+  private int route(String id, int partitions) {
+    if (declared != null && declared.partitions() != partitions) {
+      conflict = declared.conflictWith(partitions);
+      return -1;
+    }
+    return MachineCall.partitionOf(id, partitions);
   }
 
   @SuppressWarnings("unchecked")

@@ -1,5 +1,6 @@
 package io.tidemark.machine;
 
+import io.tidemark.controller.NewPartitions;
 import io.tidemark.machine.core.MachineSettings;
 import io.tidemark.machine.internal.MachineTypes;
 import io.tidemark.machine.internal.PayloadCodec;
@@ -38,7 +39,7 @@ public final class MachineType<E, S> {
     MachineTypes.setReader((type, codec) -> ((MachineType<?, ?>) type).logic(codec));
   }
 
-  /** The settings of the type's topic. They count only when it is created. */
+  /** The settings of the type's topic. */
   record Storage(int partitions, Duration eventRetention) {}
 
   private final String name;
@@ -112,17 +113,25 @@ public final class MachineType<E, S> {
 
   /**
    * Spreads the machines over this many partitions; 3 by default. Each has one leader and one
-   * thread. The number is fixed when the type first starts in a cluster.
+   * thread. The number, at most 1,000, is fixed when the type first starts in a cluster. With
+   * another number, {@link Machines#init} fails. If the node has not joined its cluster yet, its
+   * calls fail instead.
    */
   public MachineType<E, S> withPartitions(int partitions) {
     requireAtLeast(1, partitions, "partitions");
+    if (partitions > NewPartitions.MAX_PARTITIONS) {
+      throw new IllegalArgumentException(
+          "machine type '%s': partitions = %d; allowed: up to %d"
+              .formatted(name, partitions, NewPartitions.MAX_PARTITIONS));
+    }
     return with(new Storage(partitions, storage.eventRetention()));
   }
 
   /**
    * Keeps events in the type's topic for at least this time, for its readers. By default, a
-   * snapshot may replace them at once. This sets the topic's {@code min.compaction.lag.ms} when the
-   * type first starts in a cluster.
+   * snapshot may replace them at once. A longer time applies when the first node starts with it. A
+   * shorter one needs a higher {@link #withVersion version}, and applies when all nodes have
+   * started with it. So a roll-back deletes nothing.
    */
   public MachineType<E, S> withEventRetention(Duration retention) {
     requireAtLeast(0, retention.toMillis(), "event retention in ms");
@@ -140,7 +149,7 @@ public final class MachineType<E, S> {
 
   /**
    * Keeps the replies of idempotency keys for this time; a day by default. The time does not count
-   * while all replicas are down.
+   * while all replicas are down. It changes as {@link #withEventRetention} does.
    */
   public MachineType<E, S> withIdempotencyRetention(Duration retention) {
     requireAtLeast(1, retention.toMillis(), "idempotency retention in ms");

@@ -7,12 +7,14 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.ClusterNodes;
 import io.tidemark.client.internal.SessionClient;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.Declaration;
 import io.tidemark.cluster.internal.Node;
 import io.tidemark.cluster.internal.Standbys;
 import io.tidemark.machine.core.MachineHost;
 import io.tidemark.machine.internal.PayloadCodec;
 import io.tidemark.machine.internal.TypeLogic;
 import io.tidemark.metadata.TopicConfig;
+import io.tidemark.protocol.Retention;
 import io.tidemark.protocol.TopicName;
 import java.time.Duration;
 import java.util.HashMap;
@@ -96,7 +98,8 @@ public final class Machines implements Extension {
    * cluster has fewer voters and fewer registered nodes at that moment.
    *
    * @throws IllegalArgumentException when another type with the same name was started here, a
-   *     declared class or the empty state cannot be stored, or a migration does not fit its class
+   *     declared class or the empty state cannot be stored, or a migration does not fit its class;
+   *     also for {@link MachineType#withPartitions changed partitions}
    */
   @SuppressWarnings("unchecked") // The set is that of this very type.
   public synchronized <S> MachineSet<S> init(MachineType<?, S> type) {
@@ -120,20 +123,19 @@ public final class Machines implements Extension {
 
   private <S> MachineSet<S> start(MachineType<?, S> type) {
     TypeLogic<S> logic = type.logic(codec);
-    if (standbys != null) {
-      Map<String, String> configs =
-          Map.of(
-              TopicConfig.MIN_COMPACTION_LAG,
-              String.valueOf(type.storage().eventRetention().toMillis()),
-              TopicConfig.DELETE_RETENTION,
-              String.valueOf(TOMBSTONE_RETENTION.toMillis()));
-      standbys.host(
-          type.topic(),
-          type.storage().partitions(),
-          configs,
-          DISPATCHER,
-          host -> new MachineHost<>(logic, host, UUID.randomUUID()));
+    if (standbys == null) {
+      return new MachineSet<>(logic, clients.apply(type.topic()), null, timeout);
     }
-    return new MachineSet<>(logic, clients.apply(type.topic()), timeout);
+    Declaration declared =
+        new Declaration(
+            type.topic(),
+            type.storage().partitions(),
+            Map.of(TopicConfig.DELETE_RETENTION, String.valueOf(TOMBSTONE_RETENTION.toMillis())),
+            new Retention(
+                logic.settings().version(),
+                type.storage().eventRetention().toMillis(),
+                logic.settings().idempotencyMs()));
+    standbys.host(declared, DISPATCHER, host -> new MachineHost<>(logic, host, UUID.randomUUID()));
+    return new MachineSet<>(logic, clients.apply(type.topic()), declared, timeout);
   }
 }

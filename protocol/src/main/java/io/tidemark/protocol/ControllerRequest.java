@@ -58,7 +58,11 @@ import java.util.UUID;
   @JsonSubTypes.Type(value = ControllerRequest.ListAcls.class, name = "list-acls"),
   @JsonSubTypes.Type(value = ControllerRequest.RunBackupTask.class, name = "run-backup-task"),
   @JsonSubTypes.Type(value = ControllerRequest.DescribeBackups.class, name = "describe-backups"),
-  @JsonSubTypes.Type(value = ControllerRequest.FinishRestore.class, name = "finish-restore")
+  @JsonSubTypes.Type(value = ControllerRequest.FinishRestore.class, name = "finish-restore"),
+  @JsonSubTypes.Type(value = ControllerRequest.HostState.class, name = "host-state"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.RemoveMachineType.class,
+      name = "remove-machine-type")
 })
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
@@ -607,6 +611,33 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     @Override
     public Access access() {
       return Access.cluster(Operation.ALTER);
+    }
+  }
+
+  /**
+   * Declares that a node runs a type of machine, or the journal. It creates the topic, unless it
+   * exists.
+   *
+   * @param topic counts only for a new topic, which gets the settings as its defaults
+   */
+  record HostState(CreateTopic topic, Hosting.Host host) implements ControllerRequest {
+    @Override
+    public Access access() {
+      return Access.CLUSTER_ACTION;
+    }
+  }
+
+  /**
+   * Deletes the topic of a type that no node runs. The ID protects a newer type from a late retry.
+   */
+  record RemoveMachineType(String type, UUID topicId) implements ControllerRequest {
+    public RemoveMachineType {
+      Objects.requireNonNull(topicId, "topicId");
+    }
+
+    @Override
+    public Access access() {
+      return Access.topic(Operation.DELETE, TopicName.MACHINES + type);
     }
   }
 }

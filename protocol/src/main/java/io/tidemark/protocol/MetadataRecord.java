@@ -186,4 +186,7 @@ public sealed interface MetadataRecord {
    * @param filling whether its replicas still read that backup
    */
   record TopicRestored(UUID topicId, boolean filling) implements MetadataRecord {}
+
+  /** Replaces the earlier records of its kind for this topic name. */
+  record HostingChanged(String topic, Hosting hosting) implements MetadataRecord {}
 }

@@ -21,12 +21,18 @@ public final class TopicName {
   /** Each type of machine has a topic, whose name is this and the type's name. */
   public static final String MACHINES = "__machines.";
 
+  public static final String LOCKS = MACHINES + "locks";
+
   /** The topic of the replicated journal. */
   public static final String JOURNAL = "__journal";
 
   public static final int JOURNAL_PARTITIONS = 16;
 
   private TopicName() {}
+
+  public static boolean isOfMachines(String name) {
+    return name != null && name.startsWith(MACHINES);
+  }
 
   /** Returns whether only coordinators write to the topic. */
   public static boolean isInternal(String name) {
@@ -35,10 +41,10 @@ public final class TopicName {
 
   /**
    * Returns whether each replica of the topic has a hot standby. Such a topic is internal, but the
-   * nodes that host it create it, and it can be configured and deleted.
+   * nodes that host it create it.
    */
   public static boolean hasStandbys(String name) {
-    return name != null && (name.startsWith(MACHINES) || name.startsWith(JOURNAL));
+    return isOfMachines(name) || JOURNAL.equals(name);
   }
 
   /**

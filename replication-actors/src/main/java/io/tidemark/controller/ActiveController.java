@@ -203,6 +203,10 @@ final class ActiveController {
       long nowNanos,
       List<ControllerEffect> effects) {
     ControllerRequest request = requested.request();
+    ControllerResponse refusal = StateTopicGuard.refusal(request, changes.image());
+    if (refusal != null) {
+      return refusal;
+    }
     if (request instanceof RegisterBroker r) {
       return registration.register(r, changes, nowNanos);
     }
@@ -235,7 +239,13 @@ final class ActiveController {
           ErrorCode.NONE, changes.image().backups().status());
     }
     if (request instanceof CreateTopic r) {
-      return TopicCreation.create(r, topicDefaults, changes);
+      return TopicCreation.create(r, topicDefaults, NewPartitions.ANY_BROKER, changes);
+    }
+    if (request instanceof ControllerRequest.HostState r) {
+      return StateTopics.host(r, changes);
+    }
+    if (request instanceof ControllerRequest.RemoveMachineType r) {
+      return StateTopics.remove(r, changes);
     }
     if (request instanceof CreateInternalTopic r) {
       return TopicCreation.createInternal(r, healing.expectedVoters(), changes);

@@ -9,6 +9,7 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.metadata.MetadataImage;
 import io.tidemark.metadata.Topic;
 import io.tidemark.protocol.ControllerResponse;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.RestoreState;
@@ -155,6 +156,16 @@ public final class BackupChanges {
     source.acls().all().stream()
         .filter(it -> !image.acls().all().contains(it))
         .forEach(it -> records.add(new MetadataRecord.AclCreated(it)));
+    source
+        .hostings()
+        .forEach(
+            (topic, it) -> {
+              // Without hosts, so that the nodes declare their types again for the restored topics.
+              Hosting restored = new Hosting(it.removals(), it.newest(), List.of());
+              if (!restored.equals(image.hosting(topic))) {
+                records.add(new MetadataRecord.HostingChanged(topic, restored));
+              }
+            });
     records.stream().limit(BATCH_RECORDS).forEach(changes::add);
   }
 

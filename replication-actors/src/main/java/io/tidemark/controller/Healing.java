@@ -31,6 +31,9 @@ final class Healing {
 
   private static final int PLAN_PARTITIONS = 500;
 
+  /** Nodes that start together start their types one after the other, and need no move. */
+  private static final long HOST_PATIENCE_NANOS = 3_000_000_000L;
+
   private final HealingSettings settings;
   private final BrokerRegistration registration;
   private final Function<MetadataImage, MovePlan> planner;
@@ -131,7 +134,8 @@ final class Healing {
     boolean isStable = now - unevenSince >= settings.balanceAfter().toNanos();
     Map<Purpose, Integer> started = new EnumMap<>(Purpose.class);
     for (MovePlan.Move move : plan.moves()) {
-      if (isStable || move.purpose().isUrgent()) {
+      boolean waits = move.purpose() == Purpose.HOST && now - unevenSince < HOST_PATIENCE_NANOS;
+      if (!waits && (isStable || move.purpose().isUrgent())) {
         start(move, changes);
         started.merge(move.purpose(), 1, Integer::sum);
       }

@@ -4,11 +4,14 @@ import io.tidemark.common.PartitionState;
 import io.tidemark.controller.MovePlan.Move;
 import io.tidemark.metadata.Broker;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.TopicName;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,10 +40,25 @@ final class Loads {
   /** The nodes with offline replicas. Their disks may not work. */
   private final Set<Integer> sick = new HashSet<>();
 
+  /**
+   * Those of {@link #nodes} that run a type, by its topic. Only for types that some of them lack.
+   */
+  private final Map<UUID, List<Integer>> hosts = new LinkedHashMap<>();
+
   Loads(MetadataImage image) {
     this.image = image;
     this.nodes = image.activeBrokers().stream().filter(Broker::eligible).map(Broker::id).toList();
     this.hasRacks = racksOf(nodes) > 1;
+    for (String topic : image.hostings().keySet()) {
+      List<Integer> running =
+          image.hostsOf(topic).stream()
+              .map(Hosting.Host::brokerId)
+              .filter(nodes::contains)
+              .toList();
+      if (TopicName.isOfMachines(topic) && !running.isEmpty() && running.size() < nodes.size()) {
+        hosts.put(image.topicsByName().get(topic).id(), running);
+      }
+    }
     image
         .partitions()
         .forEach(
@@ -135,6 +153,43 @@ final class Loads {
         .map(to -> replaced(target, from, to));
   }
 
+  /** The partitions of types that run on some node, but on none of their own replicas. */
+  List<PartitionId> withoutHost() {
+    return hosts.keySet().stream()
+        .flatMap(it -> image.partitionsOf(image.topicsById().get(it).name()).stream())
+        .filter(id -> hostsIn(id, image.partition(id).replicas()) == 0)
+        .toList();
+  }
+
+  /** Replaces one replica by a node that runs the type; one that is down, if there is one. */
+  Optional<List<Integer>> withHost(PartitionId id) {
+    PartitionState state = image.partition(id);
+    List<Integer> target = Assignment.of(state).target();
+    // A new target would drop an added replica immediately.
+    Optional<Integer> leaving =
+        target.stream()
+            .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
+            .min(
+                Comparator.<Integer, Boolean>comparing(nodes::contains)
+                    .thenComparingInt(it -> -of(it)));
+    return leaving.flatMap(
+        from ->
+            hosts.get(id.topicId()).stream()
+                .filter(to -> mayTake(target, to))
+                .min(Comparator.comparingInt(this::of))
+                .map(to -> replaced(target, from, to)));
+  }
+
+  /** Returns whether a move leaves as many replicas that can run the partition's machines. */
+  boolean keepsHosts(PartitionId id, List<Integer> target) {
+    return !hosts.containsKey(id.topicId())
+        || hostsIn(id, target) >= hostsIn(id, Assignment.of(image.partition(id)).target());
+  }
+
+  private long hostsIn(PartitionId id, List<Integer> some) {
+    return some.stream().filter(hosts.get(id.topicId())::contains).count();
+  }
+
   private boolean mayTake(List<Integer> target, int node) {
     return !target.contains(node) && image.nodes().of(node).disk() == NodeState.Disk.FREE;
   }
@@ -160,6 +215,7 @@ final class Loads {
         Optional<Move> move =
             movable.stream()
                 .filter(id -> evensOut(image.partition(id).replicas(), from, to))
+                .filter(id -> keepsHosts(id, replaced(image.partition(id).replicas(), from, to)))
                 .max(Comparator.comparingInt(id -> ofTopic(id, from) - ofTopic(id, to)))
                 .map(
                     id ->

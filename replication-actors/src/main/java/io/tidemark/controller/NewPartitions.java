@@ -24,7 +24,8 @@ import java.util.UUID;
  */
 public record NewPartitions(
     String topic, int count, int replicationFactor, List<List<Integer>> assignment) {
-  static final int MAX_PARTITIONS = 1_000;
+  public static final int MAX_PARTITIONS = 1_000;
+  static final int ANY_BROKER = -1;
 
   /**
    * When a broker fails, one batch changes all of its partitions, and that batch must not be too
@@ -107,7 +108,10 @@ public record NewPartitions(
     return null;
   }
 
-  void addTo(MetadataBatchBuilder changes) {
+  /**
+   * @param required this broker gets a replica of each partition, if it can take replicas
+   */
+  void addTo(MetadataBatchBuilder changes, int required) {
     MetadataImage image = changes.image();
     Topic known = image.topicsByName().get(topic);
     LeaderElection election = new LeaderElection(image.brokers(), known.config());
@@ -117,8 +121,25 @@ public record NewPartitions(
       changes.add(
           new PartitionChanged(
               new PartitionId(known.id(), next++),
-              election.create(replicas, !assignment.isEmpty())));
+              election.create(including(required, replicas, image), !assignment.isEmpty())));
     }
+  }
+
+  /** Keeps the number of racks, and the preferred leader where it can. */
+  private List<Integer> including(int required, List<Integer> replicas, MetadataImage image) {
+    Broker broker = image.brokers().get(required);
+    if (broker == null
+        || replicas.contains(required)
+        || !broker.eligible()
+        || !candidates(image).contains(broker)) {
+      return replicas;
+    }
+    int replaced =
+        replicas.stream()
+            .filter(it -> image.brokers().get(it).rack().equals(broker.rack()))
+            .reduce((earlier, later) -> later)
+            .orElse(replicas.get(replicas.size() - 1));
+    return Loads.replaced(replicas, replaced, required);
   }
 
   List<List<Integer>> placement(UUID topicId, MetadataImage image) {

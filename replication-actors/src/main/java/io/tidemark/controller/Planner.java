@@ -20,11 +20,12 @@ import java.util.Set;
 
 /**
  * Chooses the next moves of replicas from the metadata alone. So a new controller continues, and
- * every node can show the plan. The order is: lost and draining nodes, full disks, racks, the
- * numbers of replicas, the numbers of leaders.
+ * every node can show the plan. The order is: lost and draining nodes, machines that no replica
+ * runs, full disks, racks, the numbers of replicas, the numbers of leaders.
  *
  * <p>Invariants: a move keeps the number of replicas, and no replica that is in sync is removed
- * before all target replicas are. Pinned partitions move only away from lost and draining nodes.
+ * before all target replicas are. Pinned partitions move only away from lost and draining nodes, or
+ * to a node that runs their machines.
  */
 public final class Planner {
   private final MetadataImage image;
@@ -54,6 +55,7 @@ public final class Planner {
     return one.partitions() == other.partitions()
         && one.brokers() == other.brokers()
         && one.nodes().states() == other.nodes().states()
+        && one.hostings() == other.hostings()
         && one.settings() == other.settings();
   }
 
@@ -75,6 +77,7 @@ public final class Planner {
             });
     lost.forEach(id -> replace(id, Purpose.HEAL));
     others.forEach(id -> replace(id, Purpose.DRAIN));
+    loads.withoutHost().forEach(this::moveToHost);
     others.forEach(this::cancelIfUseless);
     loads.nodes().forEach(this::relieveIfFull);
     others.forEach(this::spreadOverRacks);
@@ -146,6 +149,16 @@ public final class Planner {
     }
   }
 
+  private void moveToHost(PartitionId id) {
+    if (!loads.isMoved(id) && image.partition(id).leader() != PartitionState.NO_LEADER) {
+      loads
+          .withHost(id)
+          .ifPresentOrElse(
+              target -> start(id, target, Purpose.HOST, obstacle()),
+              () -> await(Obstacle.NO_SPACE, 1));
+    }
+  }
+
   /** The node that a replica is leaving is back, and has fewer replicas than its successor. */
   private void cancelIfUseless(PartitionId id) {
     PartitionState state = image.partition(id);
@@ -161,7 +174,8 @@ public final class Planner {
     List<Integer> target = Assignment.of(state).target();
     if (state.isr().contains(removed)
         && !state.isr().contains(added)
-        && loads.evensOut(target, added, removed)) {
+        && loads.evensOut(target, added, removed)
+        && loads.keepsHosts(id, Loads.replaced(target, added, removed))) {
       start(id, Loads.replaced(target, added, removed), Purpose.CANCEL, null);
     }
   }
@@ -175,6 +189,7 @@ public final class Planner {
       Optional<List<Integer>> target =
           loads
               .withSuccessor(replicasOf(id), node)
+              .filter(it -> loads.keepsHosts(id, it))
               .filter(it -> loads.racksOf(it) >= loads.racksOf(replicasOf(id)));
       if (target.isPresent()) {
         start(id, target.get(), Purpose.DISK, obstacle());
@@ -228,6 +243,7 @@ public final class Planner {
       replicas.stream()
           .sorted(Comparator.comparingInt(it -> -loads.of(it)))
           .flatMap(from -> loads.withSuccessor(replicas, from).stream())
+          .filter(target -> loads.keepsHosts(id, target))
           .filter(target -> loads.racksOf(target) > loads.racksOf(replicas))
           .findFirst()
           .ifPresent(target -> start(id, target, Purpose.RACKS, balanceObstacle()));

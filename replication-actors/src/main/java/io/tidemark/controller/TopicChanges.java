@@ -56,12 +56,7 @@ final class TopicChanges {
 
   private static ControllerResponse extend(
       Topic topic, CreatePartitions request, MetadataBatchBuilder changes) {
-    if (TopicName.hasStandbys(topic.name())) {
-      return refuse(
-          ErrorCode.INVALID_PARTITIONS,
-          "topic '%s' cannot get more partitions: their number decides where each state is",
-          topic.name());
-    }
+
     MetadataImage image = changes.image();
     if (image.backups().fills(topic.id())) {
       return refuse(
@@ -79,7 +74,7 @@ final class TopicChanges {
     if (refusal != null) {
       return refusal;
     }
-    added.addTo(changes);
+    added.addTo(changes, NewPartitions.ANY_BROKER);
     return DONE;
   }
 
@@ -92,11 +87,11 @@ final class TopicChanges {
     Map<String, String> configs = new HashMap<>(topic.configs());
     request.reset().forEach(configs::remove);
     configs.putAll(request.set());
-    String problem = TopicConfig.problemOf(configs);
+    String problem = TopicConfig.problemOf(topic.withDefaults(configs));
     if (problem == null) {
       problem = TopicConfig.sizeProblemOf(request.set(), changes.image().maxBatchBytes());
     }
-    problem = problem == null ? StandbyTopics.problemOf(topic.name(), configs) : problem;
+
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", topic.name(), problem);
     }

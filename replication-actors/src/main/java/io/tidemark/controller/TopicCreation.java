@@ -57,15 +57,20 @@ public final class TopicCreation {
         new CreateTopic(
             request.topicId(), request.name(), request.partitions(), replicas, INTERNAL_CONFIG),
         Map.of(),
+        NewPartitions.ANY_BROKER,
         changes);
   }
 
   /**
    * @param defaults for settings that the request does not contain. They are stored with the topic,
    *     because the defaults can differ between nodes and change later
+   * @param required see {@link NewPartitions#addTo}
    */
   static ControllerResponse create(
-      CreateTopic request, Map<String, String> defaults, MetadataBatchBuilder changes) {
+      CreateTopic request,
+      Map<String, String> defaults,
+      int required,
+      MetadataBatchBuilder changes) {
     MetadataImage image = changes.image();
     String name = request.name();
     String problem = TopicName.problemOf(name);
@@ -99,13 +104,14 @@ public final class TopicCreation {
       return refuse(ErrorCode.INVALID_REQUEST, "topic '%s' was created, and deleted since", name);
     }
     Failed refusal = NewPartitions.refuseCount(name, 0, request.partitions(), image);
-    return refusal != null
-        ? refusal
-        : place(request, StandbyTopics.defaults(name, defaults), changes);
+    return refusal != null ? refusal : place(request, defaults, required, changes);
   }
 
   private static ControllerResponse place(
-      CreateTopic request, Map<String, String> defaults, MetadataBatchBuilder changes) {
+      CreateTopic request,
+      Map<String, String> defaults,
+      int required,
+      MetadataBatchBuilder changes) {
     if (changes.image().backups().restore().seals()) {
       return refuse(
           ErrorCode.LEADER_NOT_AVAILABLE,
@@ -132,13 +138,12 @@ public final class TopicCreation {
     if (problem == null && !TopicName.INTERNAL.contains(request.name())) {
       problem = TopicConfig.sizeProblemOf(request.configs(), changes.image().maxBatchBytes());
     }
-    problem =
-        problem == null ? StandbyTopics.problemOf(request.name(), request.configs()) : problem;
+
     if (problem != null) {
       return refuse(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
     }
     changes.add(new TopicCreated(request.name(), request.topicId(), request.configs(), defaults));
-    partitions.addTo(changes);
+    partitions.addTo(changes, required);
     return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
   }
 }

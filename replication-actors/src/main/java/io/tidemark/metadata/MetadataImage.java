@@ -1,6 +1,7 @@
 package io.tidemark.metadata;
 
 import io.tidemark.common.PartitionState;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.BrokerRegistered;
@@ -52,6 +53,7 @@ import org.pcollections.TreePMap;
  * @param versions the feature level, and the builds of the brokers
  * @param nodes the modes of nodes, and other facts that outlast their registrations
  * @param settings those that were changed at run time
+ * @param hostings by the names of present and removed topics with standbys
  */
 public record MetadataImage(
     long nextOffset,
@@ -68,7 +70,8 @@ public record MetadataImage(
     Backups backups,
     Versions versions,
     Nodes nodes,
-    RuntimeSettings settings) {
+    RuntimeSettings settings,
+    PMap<String, Hosting> hostings) {
   static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
@@ -87,7 +90,8 @@ public record MetadataImage(
           Backups.NONE,
           Versions.NONE,
           Nodes.NONE,
-          RuntimeSettings.NONE);
+          RuntimeSettings.NONE,
+          TreePMap.empty());
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
@@ -145,6 +149,8 @@ public record MetadataImage(
       draft.nodes = nodes.recoveredOn(r.brokerId());
     } else if (record instanceof MetadataRecord.SettingsChanged r) {
       draft.settings = settings.with(r.owner(), r.values());
+    } else if (record instanceof MetadataRecord.HostingChanged r) {
+      draft.hostings = hostings.plus(r.topic(), r.hosting());
     } else if (record instanceof TopicCreated r) {
       require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
       require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
@@ -210,6 +216,20 @@ public record MetadataImage(
     return assignments.getOrDefault(brokerId, HashTreePSet.empty()).stream()
         .sorted(BY_TOPIC_AND_NUMBER)
         .toList();
+  }
+
+  public Hosting hosting(String topic) {
+    return hostings.getOrDefault(topic, Hosting.NONE);
+  }
+
+  /** The processes that run the topic's state. One that is down counts until it is replaced. */
+  public List<Hosting.Host> hostsOf(String topic) {
+    return hosting(topic).hosts().stream().filter(this::isRegistered).toList();
+  }
+
+  public boolean isRegistered(Hosting.Host host) {
+    Broker broker = brokers.get(host.brokerId());
+    return broker != null && broker.incarnation().equals(host.incarnation());
   }
 
   /** The brokers that may get replicas and votes, whether they run or not. */
@@ -307,6 +327,7 @@ public record MetadataImage(
     private Versions versions;
     private Nodes nodes;
     private RuntimeSettings settings;
+    private PMap<String, Hosting> hostings;
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;
@@ -323,6 +344,7 @@ public record MetadataImage(
       versions = image.versions;
       nodes = image.nodes;
       settings = image.settings;
+      hostings = image.hostings;
     }
 
     private void put(Topic topic) {
@@ -399,7 +421,8 @@ public record MetadataImage(
           backups,
           versions,
           nodes,
-          settings);
+          settings,
+          hostings);
     }
   }
 }

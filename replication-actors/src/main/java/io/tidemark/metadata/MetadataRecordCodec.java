@@ -67,6 +67,7 @@ public final class MetadataRecordCodec {
     @JsonSubTypes.Type(value = MetadataRecord.BackupsChanged.class, name = "backups-changed"),
     @JsonSubTypes.Type(value = MetadataRecord.RestoreChanged.class, name = "restore-changed"),
     @JsonSubTypes.Type(value = MetadataRecord.TopicRestored.class, name = "topic-restored"),
+    @JsonSubTypes.Type(value = MetadataRecord.HostingChanged.class, name = "hosting-changed"),
   })
   private interface Kinds {}
 

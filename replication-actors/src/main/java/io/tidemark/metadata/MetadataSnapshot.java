@@ -55,6 +55,9 @@ public final class MetadataSnapshot {
           .partitionsOf(topic.name())
           .forEach(id -> records.add(new PartitionChanged(id, image.partition(id))));
     }
+    image
+        .hostings()
+        .forEach((topic, it) -> records.add(new MetadataRecord.HostingChanged(topic, it)));
     records.addAll(image.backups().records());
     records.addAll(image.nodes().records());
     image

@@ -40,7 +40,7 @@ public record Topic(
     return withDefaults(configs);
   }
 
-  private Map<String, String> withDefaults(Map<String, String> own) {
+  public Map<String, String> withDefaults(Map<String, String> own) {
     Map<String, String> all = new TreeMap<>(defaults);
     all.putAll(own);
     return all;

@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.coordinator.CoordinatorCalls;
 import io.tidemark.protocol.FetchRequest;
 import io.tidemark.protocol.FetchResponse;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.Parts;
 import io.tidemark.protocol.ReplicaRequest;
@@ -299,6 +300,11 @@ final class AppliedLog implements StateHost {
   @Override
   public String diskFull() {
     return diskFull.get();
+  }
+
+  @Override
+  public Hosting hosting() {
+    return calls.image.hosting(calls.image.topicsById().get(partition.topicId()).name());
   }
 
   @Override

@@ -64,8 +64,10 @@ public final class StandbySet {
   /** Only what concerns the standby, because its mailbox grows while a handler blocks. */
   private boolean hasNews(PartitionId id) {
     MetadataImage told = running.getOrDefault(id, MetadataImage.EMPTY);
+    String topic = image.topicsById().get(id.topicId()).name();
     return !image.partition(id).equals(told.partition(id))
         || !image.brokers().equals(told.brokers())
+        || !image.hosting(topic).equals(told.hosting(topic))
         || !image.topicsById().get(id.topicId()).equals(told.topicsById().get(id.topicId()));
   }
 

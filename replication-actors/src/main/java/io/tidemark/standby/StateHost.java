@@ -1,5 +1,6 @@
 package io.tidemark.standby;
 
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.ReplicaResponse;
@@ -11,6 +12,9 @@ import java.util.function.Supplier;
 /** What the runtime offers to a {@code ReplicatedState} on each replica. */
 public interface StateHost {
   PartitionId partition();
+
+  /** The declarations of all nodes that run this state. */
+  Hosting hosting();
 
   /** Monotonic time in nanoseconds. */
   long now();

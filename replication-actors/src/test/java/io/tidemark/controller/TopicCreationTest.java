@@ -156,6 +156,7 @@ class TopicCreationTest {
         new CreateTopic(
             controller.topicId(), "orders", 1, 3, Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "3")),
         Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "1", TopicConfig.RETENTION_TIME, "1 h"),
+        NewPartitions.ANY_BROKER,
         changes);
 
     TopicCreated created = (TopicCreated) changes.records().get(0);

@@ -8,6 +8,7 @@ import io.tidemark.common.Acl;
 import io.tidemark.common.BackupStatus;
 import io.tidemark.common.PartitionState;
 import io.tidemark.controller.NewPartitions;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.MetadataRecord;
 import io.tidemark.protocol.MetadataRecord.BrokerFenced;
 import io.tidemark.protocol.MetadataRecord.BrokerShuttingDown;
@@ -22,6 +23,7 @@ import io.tidemark.protocol.MetadataRecord.TopicCreated;
 import io.tidemark.protocol.NodeState;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.RestoreState;
+import io.tidemark.protocol.Retention;
 import io.tidemark.protocol.SettingsOwner;
 import io.tidemark.version.FeatureLevel;
 import java.nio.charset.StandardCharsets;
@@ -94,6 +96,12 @@ class MetadataRecordCodecTest {
           new MetadataRecord.QuorumRecovered(3),
           new MetadataRecord.BackupsChanged(new BackupStatus(1, 2, 3, 4, "away")),
           new MetadataRecord.RestoreChanged(RestoreState.NONE),
+          new MetadataRecord.HostingChanged(
+              "__machines.cart",
+              new Hosting(
+                  1,
+                  new Retention(2, 3, 4),
+                  List.of(new Hosting.Host(5, new UUID(6, 7), Retention.NONE)))),
           new MetadataRecord.TopicRestored(ID, true),
           new NoOperation(),
           new ProducerIdsGiven(1_000));

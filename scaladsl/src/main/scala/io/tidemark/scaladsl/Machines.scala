@@ -3,11 +3,14 @@ package io.tidemark.scaladsl
 import akka.NotUsed
 import akka.actor.ClassicActorSystemProvider
 import akka.stream.scaladsl.{Flow, Source}
+import io.tidemark.client.ConsumerRecord
 import io.tidemark.machine
 import io.tidemark.scaladsl.internal.Conversions._
+import java.nio.ByteBuffer
 import scala.concurrent.Future
 import scala.concurrent.duration.FiniteDuration
 import scala.jdk.CollectionConverters._
+import scala.jdk.OptionConverters._
 
 /** The entry point for replicated state machines. */
 final class Machines private (val asJava: machine.Machines) {
@@ -39,6 +42,13 @@ final class ParkedTimers private[scaladsl] (val asJava: machine.ParkedTimers) {
 /** All machines of one type. */
 final class MachineSet[S] private[scaladsl] (val asJava: machine.MachineSet[S]) {
   def refFor(id: String): MachineRef[S] = new MachineRef(asJava.refFor(id))
+
+  /** The event in a record of the type's topic. Throws `MachineException` if the reader may have missed events. */
+  def eventOf(record: ConsumerRecord[_, ByteBuffer]): Option[Any] = asJava.eventOf(record.value, record.headers).toScala
+
+  /** Like `eventOf`, for a reader that accepts gaps. */
+  def remainingEventOf(record: ConsumerRecord[_, ByteBuffer]): Option[Any] =
+    asJava.remainingEventOf(record.value, record.headers).toScala
 }
 
 /** One machine, wherever it runs. Its futures fail with `MachineException`. */

@@ -13,6 +13,9 @@ final class TidemarkAdmin private[scaladsl] (val asJava: io.tidemark.client.Tide
   def listTopics(): Future[Map[String, UUID]] = asJava.listTopics.futureOf(_.asScala.toMap)
   def createTopic(topic: NewTopic): Future[UUID] = asJava.createTopic(topic).future
   def deleteTopic(topic: String): Future[Done] = asJava.deleteTopic(topic).done
+
+  /** Deletes all machines of a type that no node runs. */
+  def removeMachineType(name: String): Future[Done] = asJava.removeMachineType(name).done
   def createPartitions(topic: String, total: Int): Future[Done] =
     asJava.createPartitions(topic, total, java.util.List.of()).done
   def describeTopicConfigs(topic: String): Future[Map[String, String]] =

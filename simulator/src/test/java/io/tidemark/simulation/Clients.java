@@ -4,14 +4,17 @@ import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.PartitionState;
+import io.tidemark.metadata.MetadataImage;
 import io.tidemark.protocol.ControllerRequest;
 import io.tidemark.protocol.ControllerRequest.CreateInternalTopic;
 import io.tidemark.protocol.ControllerRequest.CreateTopic;
 import io.tidemark.protocol.ControllerResponse;
 import io.tidemark.protocol.DeleteRecordsRequest;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.ListOffsetsRequest;
 import io.tidemark.protocol.ListOffsetsResponse;
 import io.tidemark.protocol.PartitionId;
+import io.tidemark.protocol.Retention;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.simulation.Scheduler.Kind;
 import io.tidemark.wire.BrokerMessage.TopicDescribed;
@@ -71,6 +74,10 @@ final class Clients {
     UUID id = topics.computeIfAbsent(topic.name(), name -> random.uuid());
     CreateTopic request =
         new CreateTopic(id, topic.name(), topic.partitions(), topic.replicas(), topic.configs());
+    if (TopicName.hasStandbys(topic.name())) {
+      declare(request);
+      return;
+    }
     askController(request, response -> {});
     after(
         300 * MS,
@@ -80,6 +87,16 @@ final class Clients {
             create(topic);
           }
         });
+  }
+
+  /** For each new process, because all simulated nodes run all states. */
+  private void declare(CreateTopic topic) {
+    MetadataImage image = sim.invariants.image();
+    image.brokers().values().stream()
+        .map(it -> new Hosting.Host(it.id(), it.incarnation(), Retention.NONE))
+        .filter(it -> !image.hostsOf(topic.name()).contains(it))
+        .forEach(it -> askController(new ControllerRequest.HostState(topic, it), response -> {}));
+    after(300 * MS, "are all hosts known?", () -> declare(topic));
   }
 
   private void createInternal(String name) {

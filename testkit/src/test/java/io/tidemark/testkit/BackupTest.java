@@ -281,7 +281,10 @@ class BackupTest {
 
       add(target, 1);
       assertFails(admin.backups().restore(restore, it -> {}), COUNTER.topic() + "' has records");
-      await(admin.deleteTopic(COUNTER.topic()));
+      target.kill(1);
+      target.restart(1);
+      target.awaitReady(1);
+      await(admin.removeMachineType(COUNTER.name()));
       await(admin.setGroupOffsets("early", Map.of(new TopicPartition("orders", 0), 0L)));
 
       assertFails(admin.backups().restore(restore, it -> {}), "'__consumer_offsets' has records");

@@ -5,7 +5,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -20,6 +23,9 @@ final class DashboardApi {
   private static final String PASSWORD = "TIDEMARK_PASSWORD";
 
   private static final int TIMEOUT_MS = 10_000;
+
+  /** The lock of a silent holder alone takes 10 s. */
+  private static final int CALL_TIMEOUT_MS = 30_000;
 
   @CommandLine.Spec(CommandLine.Spec.Target.MIXEE)
   private CommandLine.Model.CommandSpec spec;
@@ -77,10 +83,15 @@ final class DashboardApi {
 
   static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String field)
       throws IOException {
+    return fetch(method, uri, mapper, field, TIMEOUT_MS);
+  }
+
+  private static JsonNode fetch(
+      String method, URI uri, ObjectMapper mapper, String field, int timeoutMs) throws IOException {
     HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
     connection.setRequestMethod(method);
     connection.setConnectTimeout(TIMEOUT_MS);
-    connection.setReadTimeout(TIMEOUT_MS);
+    connection.setReadTimeout(timeoutMs);
     String password = System.getenv(PASSWORD);
     if (password != null) {
       byte[] login = (":" + password).getBytes(StandardCharsets.UTF_8);
@@ -105,5 +116,18 @@ final class DashboardApi {
       }
       return answer;
     }
+  }
+
+  /** Makes a call that may wait for machines, and returns one field of its answer. */
+  JsonNode call(String method, String call, String field) throws IOException {
+    try {
+      return fetch(method, uri(call), new ObjectMapper(), field, CALL_TIMEOUT_MS).get(field);
+    } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
+      throw noAnswer(e);
+    }
+  }
+
+  static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 }

@@ -19,6 +19,8 @@ import picocli.CommandLine.Command;
       RaiseLevelCommand.class,
       HistoryCommand.class,
       TimersCommand.class,
+      ReleaseLockCommand.class,
+      RemoveTypeCommand.class,
       BackupCommand.class,
       RestoreCommand.class,
       DemoCommand.class,

@@ -1,14 +1,9 @@
 package io.tidemark.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.tidemark.cli.DashboardApi.encode;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
-import java.net.URLEncoder;
-import java.net.UnknownHostException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -48,8 +43,6 @@ final class TimersCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Lists each timer as one line of JSON.")
   private boolean json;
 
-  private final ObjectMapper mapper = new ObjectMapper();
-
   @Override
   public Integer call() throws IOException {
     if (retry.length + discard.length == 0) {
@@ -88,16 +81,6 @@ final class TimersCommand implements Callable<Integer> {
   }
 
   private JsonNode fetch(String method, String query, String field) throws IOException {
-    try {
-      return DashboardApi.fetch(
-              method, api.uri("timers?type=" + encode(type) + query), mapper, field)
-          .get(field);
-    } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
-      throw api.noAnswer(e);
-    }
-  }
-
-  private static String encode(String text) {
-    return URLEncoder.encode(text, UTF_8);
+    return api.call(method, "timers?type=" + encode(type) + query, field);
   }
 }

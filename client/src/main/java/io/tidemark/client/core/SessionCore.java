@@ -138,7 +138,7 @@ public final class SessionCore {
       }
     } else if (topic.id() == null) {
       unroutedReason = "topic '%s' does not exist; no node has started it".formatted(setup.topic());
-      String deleted = "topic '%s' was deleted; the next start of a node creates it again";
+      String deleted = "topic '%s' was removed, and no node has started it since";
       partitions.forEach(it -> it.link().setMissing(deleted.formatted(setup.topic())));
     } else {
       if (!topic.id().equals(topicId)) {

@@ -161,12 +161,12 @@ public final class Node implements Extension {
     this.standbys =
         new Standbys(
             system,
-            new Standbys.Parts(
+            new HostNode(
                 settings.brokerId(),
-                registered,
+                incarnation,
                 this::expectedVoters,
                 address,
-                client,
+                broker,
                 replicas.running(),
                 replicas.peers()));
     view.observe(standbys);

@@ -17,10 +17,10 @@ import io.tidemark.common.JournalException;
 import io.tidemark.journal.CheckpointFile;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
-import io.tidemark.metadata.Topic;
 import io.tidemark.metadata.TopicConfig;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.ReadStreamResponse;
+import io.tidemark.protocol.Retention;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.protocol.TopicName;
 import io.tidemark.replica.actor.PartitionReplica;
@@ -120,9 +120,7 @@ public final class NodeJournal implements Streams, NodeObserver {
       fileOf(id).read().ifPresent(it -> checkpoints.put(id, it));
     }
     standbys.host(
-        TopicName.JOURNAL,
-        TopicName.JOURNAL_PARTITIONS,
-        CONFIGS,
+        new Declaration(TopicName.JOURNAL, TopicName.JOURNAL_PARTITIONS, CONFIGS, Retention.NONE),
         "tidemark.dispatcher",
         host ->
             new JournalState(
@@ -160,14 +158,7 @@ public final class NodeJournal implements Streams, NodeObserver {
 
   private CompletionStage<ByteBuffer> call(
       SessionRequest.Kind kind, int partition, ByteBuffer body) {
-    Topic topic = broker.image().topicsByName().get(TopicName.JOURNAL);
-    if (topic != null && topic.partitions() != TopicName.JOURNAL_PARTITIONS) {
-      String text =
-          "somebody has created the topic %s with %d partitions instead of %d. Delete it, and restart the nodes"
-              .formatted(topic.name(), topic.partitions(), TopicName.JOURNAL_PARTITIONS);
-      return CompletableFuture.failedFuture(
-          new JournalException(ErrorCode.INVALID_PARTITIONS, text));
-    }
+
     CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
     SessionCall.Callback callback =
         new SessionCall.Callback() {

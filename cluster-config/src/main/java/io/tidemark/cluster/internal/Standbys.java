@@ -3,40 +3,33 @@ package io.tidemark.cluster.internal;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
-import io.tidemark.client.NewTopic;
-import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.ClusterNodes;
-import io.tidemark.client.internal.Failures;
 import io.tidemark.client.internal.SessionClient;
 import io.tidemark.common.PartitionState;
 import io.tidemark.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.coordinator.actor.StandbyInbox;
 import io.tidemark.journal.Storage;
 import io.tidemark.metadata.MetadataImage;
+import io.tidemark.protocol.Hosting;
 import io.tidemark.protocol.PartitionId;
 import io.tidemark.protocol.SessionRequest;
-import io.tidemark.protocol.TopicName;
-import io.tidemark.replica.actor.LocalReplicas;
-import io.tidemark.replica.actor.RemoteReplicas;
 import io.tidemark.standby.ReplicatedState;
 import io.tidemark.standby.Standby;
 import io.tidemark.standby.StandbySet;
 import io.tidemark.standby.StandbyStatus;
 import io.tidemark.standby.StateHost;
 import io.tidemark.supervision.OnFailure;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,27 +39,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Standbys implements NodeObserver {
   private static final Logger LOG = LoggerFactory.getLogger(Standbys.class);
-  private static final int REPLICAS = 3;
-  private static final Duration CREATE_AGAIN = Duration.ofSeconds(1);
 
-  /**
-   * The parts of the node.
-   *
-   * @param registered before it, the node knows neither the voters nor the brokers
-   * @param voters returns how many voters the quorum is meant to have, which is the minimum number
-   *     of brokers
-   * @param address {@code host:port} of its actor system
-   */
-  record Parts(
-      int self,
-      CompletionStage<?> registered,
-      IntSupplier voters,
-      String address,
-      TidemarkClient client,
-      LocalReplicas replicas,
-      RemoteReplicas remote) {}
-
-  private record Hosted(String dispatcher, Function<StateHost, ReplicatedState> state) {}
+  private record Hosted(
+      Declarer declarer, String dispatcher, Function<StateHost, ReplicatedState> state) {}
 
   private static final class Running {
     private final StandbyInbox inbox = new StandbyInbox();
@@ -76,7 +51,7 @@ public final class Standbys implements NodeObserver {
   }
 
   private final ActorSystem<?> system;
-  private final Parts node;
+  private final HostNode node;
   private final ClusterNodes nodes;
   private final Map<String, Hosted> hosted = new HashMap<>();
   private final Map<PartitionId, Running> running = new ConcurrentHashMap<>();
@@ -84,7 +59,7 @@ public final class Standbys implements NodeObserver {
   private final Set<String> warned = new HashSet<>();
   private final StandbySet set;
 
-  Standbys(ActorSystem<?> system, Parts node) {
+  Standbys(ActorSystem<?> system, HostNode node) {
     this.system = system;
     this.node = node;
     this.nodes = new ClusterNodes(system, List.of(node.address()));
@@ -95,51 +70,27 @@ public final class Standbys implements NodeObserver {
   /**
    * Hosts a topic's state from now on, and creates the topic if it does not exist. Returns at once.
    *
-   * @param topic a name with {@link TopicName#hasStandbys}
-   * @param configs further settings of a new topic
    * @param dispatcher the path of its actors' dispatcher in the configuration
+   * @throws IllegalArgumentException if this node knows that the topic has other partitions
    * @throws IllegalStateException if this node already hosts the topic
    */
   public synchronized void host(
-      String topic,
-      int partitions,
-      Map<String, String> configs,
-      String dispatcher,
-      Function<StateHost, ReplicatedState> state) {
-    if (hosted.putIfAbsent(topic, new Hosted(dispatcher, state)) != null) {
+      Declaration declared, String dispatcher, Function<StateHost, ReplicatedState> state) {
+    String topic = declared.topic();
+    Optional<String> conflict = declared.conflictIn(set.image());
+    // Metadata from before the registration may have a topic that was removed since.
+    if (conflict.isPresent()
+        && set.image()
+            .isRegistered(
+                new Hosting.Host(node.self(), node.incarnation(), declared.retention()))) {
+      throw new IllegalArgumentException(conflict.get());
+    }
+    if (hosted.putIfAbsent(
+            topic, new Hosted(new Declarer(system, node, declared), dispatcher, state))
+        != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
-    node.registered().thenRun(() -> create(topic, partitions, configs, false));
     apply(set.host(topic));
-  }
-
-  private synchronized void create(
-      String topic, int partitions, Map<String, String> configs, boolean hasWarned) {
-    MetadataImage image = set.image();
-    if (image.topicsByName().containsKey(topic)) {
-      return;
-    }
-    int replicas =
-        Math.min(REPLICAS, Math.max(node.voters().getAsInt(), image.activeBrokers().size()));
-    node.client()
-        .ensureTopic(NewTopic.of(topic, partitions, replicas).withConfigs(configs))
-        .whenComplete(
-            (id, failure) -> {
-              if (failure != null && !system.getWhenTerminated().toCompletableFuture().isDone()) {
-                if (!hasWarned) {
-                  LOG.warn(
-                      "Cannot create the topic {} yet, and retries: {}",
-                      topic,
-                      Failures.cause(failure).getMessage());
-                }
-                system
-                    .scheduler()
-                    .scheduleOnce(
-                        CREATE_AGAIN,
-                        () -> create(topic, partitions, configs, true),
-                        system.executionContext());
-              }
-            });
   }
 
   /** This node's one client of a topic. Its reads go to this node's replicas. */
@@ -166,6 +117,7 @@ public final class Standbys implements NodeObserver {
   private void apply(StandbySet.Changes changes) {
     changes.stopped().forEach(this::stop);
     changes.told().forEach(this::tell);
+    hosted.values().forEach(it -> it.declarer().imageChanged(set.image()));
     hosted.keySet().stream()
         .filter(set.image().topicsByName()::containsKey)
         .forEach(this::warnOfFewReplicas);
@@ -174,7 +126,7 @@ public final class Standbys implements NodeObserver {
   /** A cluster with one voter may have had only one node when the topic was created. */
   private void warnOfFewReplicas(String topic) {
     MetadataImage image = set.image();
-    int possible = Math.min(REPLICAS, image.activeBrokers().size());
+    int possible = Math.min(Declarer.REPLICAS, image.activeBrokers().size());
     PartitionId first = new PartitionId(image.topicsByName().get(topic).id(), 0);
     PartitionState state = image.partition(first);
     if (state != null && state.replicas().size() < possible && warned.add(topic)) {

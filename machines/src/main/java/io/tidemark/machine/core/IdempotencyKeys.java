@@ -34,12 +34,14 @@ final class IdempotencyKeys {
 
   private final Map<ByteBuffer, Kept> uncommitted = new HashMap<>();
   private final MachineLogic<?> logic;
+  private final StateHost host;
   private final Stopwatch stopwatch;
   private final FirstCommands firstCommands;
   private long bytes;
 
   IdempotencyKeys(MachineLogic<?> logic, StateHost host, Stopwatch stopwatch) {
     this.logic = logic;
+    this.host = host;
     this.stopwatch = stopwatch;
     this.firstCommands = new FirstCommands(host);
   }
@@ -112,7 +114,7 @@ final class IdempotencyKeys {
     if (bytes >= MAX_BYTES) {
       throw new CallFailure(
           ErrorCode.MACHINE_UNAVAILABLE,
-          "its partition already keeps %d idempotency keys in %d MiB; lower withIdempotencyRetention"
+          "its partition already keeps %d idempotency keys in %d MiB; lower withIdempotencyRetention, and raise the version"
               .formatted(committed.size(), MAX_BYTES >> 20));
     }
   }
@@ -137,7 +139,10 @@ final class IdempotencyKeys {
   }
 
   private long expiryOf(Kept kept) {
-    return kept.usedMs() + Math.min(logic.settings().idempotencyMs(), Stopwatch.NEVER / 2);
+    // Another release may have promised its callers a longer time.
+    long ms =
+        Math.max(logic.settings().idempotencyMs(), host.hosting().retention().idempotencyMs());
+    return kept.usedMs() + Math.min(ms, Stopwatch.NEVER / 2);
   }
 
   void timePassed(StateLog log) {

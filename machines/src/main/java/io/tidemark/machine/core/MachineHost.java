@@ -32,6 +32,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   private final MachineLogic<S> logic;
   private final StateHost host;
+  private final long firstRevision;
   private final MachineProblems problems;
   private final MachineStore<S> store;
   private final Succession succession;
@@ -54,6 +55,7 @@ public final class MachineHost<S> implements ReplicatedState {
   public MachineHost(MachineLogic<S> logic, StateHost host, UUID salt) {
     this.logic = logic;
     this.host = host;
+    this.firstRevision = host.hosting().firstRevision();
     this.problems = new MachineProblems(host);
     this.store = new MachineStore<>(logic, host, problems, salt);
     this.succession = new Succession(logic, host, store, problems);
@@ -219,7 +221,10 @@ public final class MachineHost<S> implements ReplicatedState {
   private Outcome<S> decide(MachineState<S> tip, Payload command) {
     MachineLogic.Context context =
         new MachineLogic.Context(
-            tip.id(), log.nextOffset(), log.timestamp(), Math.min(log.version(), version()));
+            tip.id(),
+            firstRevision + log.nextOffset(),
+            log.timestamp(),
+            Math.min(log.version(), version()));
     MachineLogic.Decision<S> decision = logic.decide(tip.state(), command, context);
     List<MachineState<S>> states = new ArrayList<>(decision.events().size());
     MachineState<S> after = tip;

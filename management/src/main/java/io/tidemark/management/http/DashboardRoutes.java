@@ -165,6 +165,8 @@ public final class DashboardRoutes {
       case "DELETE drain" -> Repairs.control(apiRequest, ControllerRequest.ActivateBroker::new);
       case "PUT timers" -> TimerRoutes.retry(apiRequest, system);
       case "DELETE timers" -> TimerRoutes.discard(apiRequest, system);
+      case "DELETE type" -> MachineRoutes.removeType(apiRequest);
+      case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
       case "PUT level" -> Repairs.raiseLevel(apiRequest);
       case "PUT pause" ->
           Repairs.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));

@@ -1,12 +1,9 @@
 package io.tidemark.management.http;
 
 import akka.actor.typed.ActorSystem;
-import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.machine.Machines;
 import io.tidemark.machine.ParkedTimers;
-import io.tidemark.protocol.Access;
-import io.tidemark.protocol.TopicName;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -40,12 +37,7 @@ final class TimerRoutes {
   private static ParkedTimers timers(
       ApiRequest request, Operation operation, ActorSystem<?> system) {
     String type = request.text("type");
-    request.require(Access.topic(operation, TopicName.MACHINES + type));
-    if (!request.node().broker().image().topicsByName().containsKey(TopicName.MACHINES + type)) {
-      throw new HttpException(
-          StatusCodes.NOT_FOUND,
-          "Machine type '%s' does not exist; 'tidemark status' lists the types".formatted(type));
-    }
+    MachineRoutes.requireType(request, operation, type);
     return Machines.get(system).parkedTimers(type);
   }
 }
