@@ -615,6 +615,8 @@ class MachineScenariosTest {
     upgrade(replica(1));
     upgrade(replica(2));
     await(caller.command(ID, "new", ""));
+    // Until the old node has stored the commit. Otherwise the event is news after its restart.
+    pass(6_000);
     // The machine leaves the heap before the new event, so the restarted node does not see that.
     restart(replica(0));
     sim.machines.until(() -> leader() == replica(0));
