@@ -52,6 +52,14 @@ class CinemaSpec extends AnyWordSpec with Matchers with ScalaFutures with Eventu
         10)
     }
 
+    "find a wrong reply in a simulation" in {
+      val holds = MachineTestKit.simulation[Seats](Show.Type.asJava, random => Hold(1, s"c${random.nextInt(2)}"))
+      val found = intercept[AssertionError] {
+        holds.withReplyRule[Answer, Hold](classOf[Hold], (_, _, reply, _) => reply == Accepted).run()
+      }
+      found.getMessage should startWith("The rule for replies is false")
+    }
+
     "reject a reply of the wrong type when it is compiled" in {
       assertCompiles("""Show.Type.onCommand[Hold] { (_, _, effect) => effect.reply(Accepted) }""")
       assertTypeError("""Show.Type.onCommand[Hold] { (_, _, effect) => effect.reply("yes") }""")

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /** Runs the handlers of a type on serialized messages. */
 final class TypedLogic<E, S> implements TypeLogic<S> {
@@ -111,6 +112,11 @@ final class TypedLogic<E, S> implements TypeLogic<S> {
   @Override
   public Object decodeReply(Object message, Payload reply) {
     return repliesTo(message).decode(reply);
+  }
+
+  @Override
+  public Set<Class<?>> queries() {
+    return handlers.queries().keySet();
   }
 
   @Override

@@ -4,23 +4,21 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.testkit.simulation.MachineRuns;
-import io.tidemark.testkit.simulation.VirtualTime;
-import java.util.Objects;
+import io.tidemark.testkit.simulation.MachineSpec;
 import java.util.Random;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
- * Tests a type of machine in virtual time, without threads or files. Each seed sends 30 commands to
- * one machine on three replicas. Meanwhile nodes crash, are cut off, take snapshots and compact
- * their logs, and the time jumps ahead so that timers fire. The runtime is the shipped one; only
- * the replicated log below it is a model.
+ * Tests a type of machine in virtual time, without threads or files. Each seed sends 30 commands
+ * (each 20th 150, each 500th 1,500) to one machine on three replicas. Meanwhile nodes crash, are
+ * cut off, take snapshots and compact their logs, and the time jumps ahead so that timers fire. The
+ * runtime is the shipped one; only the replicated log below it is a model.
  *
  * <p>The test fails with an {@link AssertionError} that has the seed and its steps, when
  *
  * <ul>
- *   <li>the invariant is false, or a handler throws
+ *   <li>a rule is false, or a handler throws, also that of a query
  *   <li>a handler changes the state that it was given
  *   <li>an event gives two different results for the same state
  *   <li>a command, an event, a reply or a state differs after it was serialized and read again
@@ -30,7 +28,7 @@ import java.util.function.Function;
  */
 public final class MachineTestKit {
   /** The system property with the only seed to run. */
-  public static final String SEED = "tidemark.machine.seed";
+  public static final String SEED = MachineRuns.SEED;
 
   private static final int SEEDS = 1_000;
 
@@ -60,7 +58,7 @@ public final class MachineTestKit {
       Function<Random, ? extends Command<? super S, ?>> commands,
       BiPredicate<S, S> invariant,
       int seeds) {
-    run(type, new MachineRuns<>(type, commands, invariant, null), seeds);
+    MachineTestKit.<S>simulation(type, commands).withInvariant(invariant).withSeeds(seeds).run();
   }
 
   /**
@@ -75,29 +73,22 @@ public final class MachineTestKit {
       BiPredicate<S, S> invariant,
       int seeds,
       ActorSystem<?> system) {
-    run(
-        type,
-        new MachineRuns<>(type, commands, invariant, Objects.requireNonNull(system, "system")),
-        seeds);
+    MachineTestKit.<S>simulation(type, commands)
+        .withInvariant(invariant)
+        .withSeeds(seeds)
+        .withSerializers(system)
+        .run();
   }
 
-  private static void run(MachineType<?, ?> type, MachineRuns<?> runs, int seeds) {
-    if (seeds < 1) {
-      throw new IllegalArgumentException("seeds = " + seeds + "; allowed: from 1");
-    }
-    String only = System.getProperty(SEED);
-    long first =
-        only == null ? ThreadLocalRandom.current().nextLong(1L << 40) : Long.parseLong(only);
-    for (long seed = first; seed < first + (only == null ? seeds : 1); seed++) {
-      VirtualTime time = new VirtualTime(seed);
-      try {
-        runs.run(time);
-      } catch (AssertionError e) {
-        throw new AssertionError(
-            "%s%n%nMachine type '%s', seed %d. Repeat it with -D%s=%d. Its steps:%n%s"
-                .formatted(e.getMessage(), type.name(), seed, SEED, seed, time.story()),
-            e.getCause());
-      }
-    }
+  /**
+   * Prepares a simulation with queries, rules for replies, or two releases. End it with {@link
+   * MachineSimulation#run}.
+   *
+   * @param commands creates a command. It must take all its randomness from its argument
+   * @param <S> type of the state
+   */
+  public static <S> MachineSimulation<S> simulation(
+      MachineType<?, S> type, Function<Random, ? extends Command<? super S, ?>> commands) {
+    return new MachineSimulation<>(MachineSpec.of(type, commands), null, SEEDS);
   }
 }

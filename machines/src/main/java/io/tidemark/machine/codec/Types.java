@@ -4,6 +4,7 @@ import akka.Done;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
+import io.tidemark.machine.core.DataFields;
 import io.tidemark.serialization.internal.ScalaSupport;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
@@ -53,7 +54,7 @@ public final class Types {
         protected List<Field> computeValue(Class<?> type) {
           List<Field> all =
               new ArrayList<>(type.getSuperclass() == null ? List.of() : get(type.getSuperclass()));
-          Stream.of(type.getDeclaredFields()).filter(Types::holdsData).forEach(all::add);
+          Stream.of(type.getDeclaredFields()).filter(DataFields::holdsData).forEach(all::add);
           return List.copyOf(all);
         }
       };
@@ -171,14 +172,6 @@ public final class Types {
 
   static List<Field> fieldsOf(Class<?> type) {
     return FIELDS.get(type);
-  }
-
-  /** A transient field is a cache, and so is a lazy value of Scala. */
-  private static boolean holdsData(Field field) {
-    return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-        && !field.getName().startsWith("bitmap$")
-        && Stream.of(field.getDeclaringClass().getDeclaredMethods())
-            .noneMatch(it -> it.getName().equals(field.getName() + "$lzycompute"));
   }
 
   static JavaType typeOf(Field field, JavaType owner) {

@@ -2,7 +2,6 @@ package io.tidemark.machine.core;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Collection;
@@ -106,7 +105,7 @@ record Shape(Kind kind, List<Part> parts) {
   private static List<Part> partsOf(Class<?> type) {
     return lineOf(type)
         .flatMap(it -> Stream.of(it.getDeclaredFields()))
-        .filter(it -> (it.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
+        .filter(DataFields::holdsData)
         .filter(it -> !it.isSynthetic() && !it.isAnnotationPresent(JsonIgnore.class))
         .filter(Field::trySetAccessible)
         .sorted(Comparator.comparing(Field::getName))

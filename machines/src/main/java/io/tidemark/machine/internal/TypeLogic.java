@@ -2,6 +2,7 @@ package io.tidemark.machine.internal;
 
 import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.Payload;
+import java.util.Set;
 
 /**
  * The logic of a type, with the serialization that its callers need. Each method may throw.
@@ -16,4 +17,7 @@ public interface TypeLogic<S> extends MachineLogic<S> {
   Object decodeReply(Object message, Payload reply);
 
   Object decodeEvent(Payload event);
+
+  /** The classes of the queries. */
+  Set<Class<?>> queries();
 }

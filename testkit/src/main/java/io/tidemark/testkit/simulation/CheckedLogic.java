@@ -46,7 +46,7 @@ record CheckedLogic<S>(
     return checks.apply(state, event);
   }
 
-  /** The simulation's only query returns the whole state. */
+  /** The checks call the application's queries. This one returns the whole state. */
   @Override
   public Payload query(S state, Payload query) {
     return new Payload("", StandardCharsets.UTF_8.encode(Contents.of(state)));

@@ -4,90 +4,169 @@ import io.tidemark.machine.core.MachineLogic;
 import io.tidemark.machine.core.MachineLogic.Context;
 import io.tidemark.machine.core.MachineLogic.Decision;
 import io.tidemark.machine.core.Payload;
+import io.tidemark.machine.core.UnreadableException;
+import io.tidemark.machine.internal.TypeLogic;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiPredicate;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * Runs the application's handlers in one run. They must not throw or change a state, they must keep
- * the invariant, and an event must always have the same result.
+ * the rules, and an event must always have the same result.
  */
 final class HandlerChecks<S> {
-  /** An event handler's input. */
-  record Input(String state, Payload event) {}
+  private static final int MAX_REPEATED = 20;
 
-  /** The timers that were started. */
-  final List<MachineLogic.Timer> timers = new ArrayList<>();
+  /** The timers that were started, by each release. */
+  final List<MachineLogic.Timer> timers;
 
+  final TypeLogic<S> logic;
   private final VirtualTime time;
-  private final MachineLogic<S> logic;
-  private final Function<Payload, String> names;
-  private final BiPredicate<S, S> invariant;
-  private final Map<Input, String> results;
+  private final Release<S> release;
+
+  /** Null for the newest release, which must read everything. */
+  private final HandlerChecks<?> newer;
 
   /** The contents of each state when it was first seen. */
   private final IdentityHashMap<S, String> contents = new IdentityHashMap<>();
 
-  /**
-   * @param results of event handlers, also in earlier runs
-   */
-  HandlerChecks(
-      VirtualTime time,
-      MachineLogic<S> logic,
-      Function<Payload, String> names,
-      BiPredicate<S, S> invariant,
-      Map<Input, String> results) {
+  /** Some events, each with the last state that it met. */
+  private final Map<Payload, S> applied = new LinkedHashMap<>();
+
+  HandlerChecks(VirtualTime time, Release<S> release, HandlerChecks<?> newer) {
     this.time = time;
-    this.logic = logic;
-    this.names = names;
-    this.invariant = invariant;
-    this.results = results;
+    this.release = release;
+    this.logic = release.logic;
+    this.newer = newer;
+    this.timers = newer == null ? new ArrayList<>() : newer.timers;
+  }
+
+  Payload newCommand() {
+    return guarded(
+        () -> "Creating a command",
+        () -> logic.encodeCall(release.spec.commands().apply(time.random)));
   }
 
   Decision<S> decide(int node, S state, Payload command, Context context) {
     String before = contentsOf(state);
-    Supplier<String> handler = () -> "The handler of " + names.apply(command);
+    Object call = read(command);
+    Supplier<String> handler = () -> "The handler of " + Contents.of(call);
     Decision<S> decision = guarded(handler, () -> logic.decide(state, command, context));
     time.step(
         () ->
             "node %d runs %s, with the events %s"
                 .formatted(
-                    node, names.apply(command), decision.events().stream().map(names).toList()));
+                    node,
+                    Contents.of(call),
+                    decision.events().stream().map(this::nameOf).toList()));
     requireUnchanged(handler, state, before);
     decision.timers().stream().filter(it -> it.command() != null).forEach(timers::add);
     return new Decision<>(
         decision.events(),
         decision.timers(),
         after -> {
-          if (!guarded(() -> "The invariant", () -> invariant.test(state, after))) {
-            time.fail(
-                "The invariant is false after %s.%nBefore: %s%nAfter:  %s"
-                    .formatted(names.apply(command), before, contentsOf(after)),
-                null);
-          }
           Payload reply = guarded(handler, () -> decision.reply().apply(after));
           requireUnchanged(handler, after, contentsOf(after));
+          checkRules(state, call, reply, after);
+          query(after);
           return reply;
         });
   }
 
+  private Object read(Payload call) {
+    return guarded(() -> "Reading " + call.type(), () -> logic.decodeCall(call));
+  }
+
+  void query(S state) {
+    String before = contentsOf(state);
+    for (Object query : guarded(() -> "Creating a query", () -> release.queries(time.random))) {
+      Supplier<String> handler = () -> "The handler of " + Contents.of(query);
+      Payload call = guarded(handler, () -> logic.encodeCall(query));
+      Payload answer = guarded(handler, () -> logic.query(state, call));
+      requireUnchanged(handler, state, before);
+      checkRules(state, query, answer, state);
+      if (newer != null) {
+        newer.read(call);
+      }
+    }
+  }
+
+  private void checkRules(S before, Object call, Payload bytes, S after) {
+    Object reply =
+        guarded(
+            () -> "Reading the reply to " + Contents.of(call),
+            () -> logic.decodeReply(call, bytes));
+    MachineSpec.Step<S> step = new MachineSpec.Step<>(before, call, reply, after);
+    for (MachineSpec.Rule<S> rule : release.spec.rules()) {
+      if (rule.calls().isInstance(call)) {
+        release.unusedRules.remove(rule);
+        if (!guarded(rule::name, () -> rule.holds().test(step))) {
+          time.fail(
+              "%s is false after %s.%nBefore: %s%nAfter:  %s%nReply:  %s"
+                  .formatted(
+                      rule.name(),
+                      Contents.of(call),
+                      contentsOf(before),
+                      contentsOf(after),
+                      Contents.of(reply)),
+              null);
+        }
+      }
+    }
+  }
+
   S apply(S state, Payload event) {
     String before = contentsOf(state);
-    Supplier<String> handler = () -> "The handler of " + names.apply(event);
+    Supplier<String> handler = () -> "The handler of " + nameOf(event);
     S after = guarded(handler, () -> logic.apply(state, event));
     requireUnchanged(handler, state, before);
-    String earlier = results.putIfAbsent(new Input(before, event), contentsOf(after));
-    if (earlier != null && !earlier.equals(contentsOf(after))) {
+    String earlier = release.firstResult(before, event, contentsOf(after));
+    if (!earlier.equals(contentsOf(after))) {
       time.fail(
-          "%s is not deterministic. Read clocks and random numbers in the command handler, and put them into the event.%nState:  %s%nFirst:  %s%nSecond: %s"
+          "%s is not deterministic. Read clocks, time zones and random numbers in the command handler, and put them into the event.%nState:  %s%nFirst:  %s%nSecond: %s"
               .formatted(handler.get(), before, earlier, contentsOf(after)),
           null);
     }
+    if (applied.size() < MAX_REPEATED) {
+      applied.put(event, state);
+    }
+    if (newer != null) {
+      newer.requireSameResult(snapshotOf(state), event, snapshotOf(after));
+    }
     return after;
+  }
+
+  private Payload snapshotOf(S state) {
+    return guarded(() -> "A snapshot", () -> logic.snapshot(state));
+  }
+
+  /** Otherwise, a state depends on when the older release took its last snapshot. */
+  private void requireSameResult(Payload before, Payload event, Payload after) {
+    Supplier<String> reading = () -> "Reading a state of the older release";
+    S computed = apply(guarded(reading, () -> logic.restore(before)), event);
+    if (!guarded(reading, () -> logic.matches(computed, after))) {
+      time.fail(
+          "The releases disagree on %s. Use a new event for a new effect.%nOlder: %s%nNewer: %s"
+              .formatted(nameOf(event), Contents.of(logic.restore(after)), contentsOf(computed)),
+          null);
+    }
+  }
+
+  /** A test is too short for the date to change by itself. */
+  void repeatOnOtherDates() {
+    Map<Payload, S> some = new LinkedHashMap<>(applied);
+    OtherZone.onTwoDates(() -> some.forEach((event, state) -> apply(state, event)));
+  }
+
+  private String nameOf(Payload event) {
+    try {
+      return Contents.of(logic.decodeEvent(event));
+    } catch (IllegalArgumentException unreadable) {
+      return event.type();
+    }
   }
 
   private String contentsOf(S state) {
@@ -108,6 +187,9 @@ final class HandlerChecks<S> {
     try {
       return step.get();
     } catch (RuntimeException | AssertionError e) {
+      if (newer != null && e instanceof UnreadableException) {
+        throw e;
+      }
       time.fail(what.get() + " has failed: " + e, e);
       throw new IllegalStateException(e);
     }

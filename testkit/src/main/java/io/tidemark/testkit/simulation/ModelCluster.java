@@ -37,14 +37,14 @@ public final class ModelCluster {
   private boolean hasFaults = true;
 
   /**
-   * @param logicOfNode by the node's ID, from 1
+   * @param logicOfNode by the node's ID, from 1; asked at each start
    */
   public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
     this.time = time;
     this.topic = TopicName.MACHINES + logicOfNode.apply(1).name();
     this.partition = new ModelPartition(topic);
     for (int id : ModelPartition.NODES) {
-      nodes.add(new ModelNode(id, time, new Links(), logicOfNode.apply(id)));
+      nodes.add(new ModelNode(id, time, new Links(), () -> logicOfNode.apply(id)));
     }
     nodes.forEach(ModelNode::start);
     elect();
@@ -54,6 +54,35 @@ public final class ModelCluster {
   /** Starts no further fault. The current ones end by themselves. */
   public void heal() {
     hasFaults = false;
+  }
+
+  ModelNode node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  /** A node that is down starts later by itself. */
+  void restart(int id) {
+    ModelNode node = node(id);
+    if (node.isUp()) {
+      node.crash();
+      node.start();
+      if (node == leader()) {
+        elect();
+      }
+      node.learn(partition);
+    }
+  }
+
+  /** From now on, a leader that declines is replaced, as the controller does it. */
+  void followDeclines() {
+    time.repeat(
+        500,
+        () -> true,
+        () -> {
+          if (!leader().isLoaded()) {
+            nodes.stream().filter(ModelNode::isLoaded).findFirst().ifPresent(it -> elect(it.id));
+          }
+        });
   }
 
   private void injectFault() {
@@ -93,7 +122,10 @@ public final class ModelCluster {
   }
 
   private void elect() {
-    int leader = anyOf(healthy()).id;
+    elect(anyOf(healthy()).id);
+  }
+
+  void elect(int leader) {
     time.step(() -> "node " + leader + " becomes the leader");
     partition.elect(leader, time.random.nextBoolean());
     nodes.forEach(it -> time.within(it.id == leader ? 5 : 100, () -> it.learn(partition)));

@@ -14,6 +14,7 @@ import io.tidemark.protocol.ReplicaRequest;
 import io.tidemark.protocol.Response;
 import io.tidemark.protocol.SessionRequest;
 import io.tidemark.standby.Standby;
+import io.tidemark.standby.StandbyStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** One node: the shipped {@link Standby} and {@link MachineHost}, on a {@link ModelLog}. */
 final class ModelNode {
@@ -47,16 +49,19 @@ final class ModelNode {
   /** Clients still reach a node that is cut off from the others. */
   boolean isCutOff;
 
+  /** Null before the first tick of a process. */
+  StandbyStatus status;
+
   private final VirtualTime time;
   private final Network network;
-  private final MachineLogic<?> logic;
+  private final Supplier<MachineLogic<?>> logic;
   private final long skewMs;
   private final List<Runnable> waitingFetches = new ArrayList<>();
 
   /** Null while the node is down. */
   private Standby process;
 
-  ModelNode(int id, VirtualTime time, Network network, MachineLogic<?> logic) {
+  ModelNode(int id, VirtualTime time, Network network, Supplier<MachineLogic<?>> logic) {
     this.id = id;
     this.time = time;
     this.network = network;
@@ -68,14 +73,22 @@ final class ModelNode {
     return process != null && !isCutOff;
   }
 
+  boolean isUp() {
+    return process != null;
+  }
+
+  boolean isLoaded() {
+    return isHealthy() && status != null && status.loaded();
+  }
+
   void start() {
     process =
         new Standby(
             new Standby.Setup(
                 id,
                 ModelPartition.ID,
-                host -> new MachineHost<>(logic, host, new UUID(id, id)),
-                status -> {},
+                host -> new MachineHost<>(logic.get(), host, new UUID(id, id)),
+                it -> status = it,
                 SessionRequest.SESSION_TIMEOUT_NANOS),
             0);
     tick(process);
@@ -83,6 +96,7 @@ final class ModelNode {
 
   void crash() {
     process = null;
+    status = null;
     waitingFetches.clear();
   }
 

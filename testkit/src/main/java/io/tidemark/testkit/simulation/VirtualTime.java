@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 /** The clock, the randomness and the story of one run. The same seed gives the same run. */
 public final class VirtualTime {
   public static final long MS = 1_000_000;
+  private static final int MAX_STEPS_SHOWN = 300;
 
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
@@ -106,10 +107,12 @@ public final class VirtualTime {
     }
   }
 
-  /** The steps, one in each line. */
+  /** The last steps, one in each line. */
   public String story() {
     StringBuilder story = new StringBuilder();
-    steps.forEach(it -> story.append("%8d ms  %s%n".formatted(it.at() / MS, it.text().get())));
+    steps.stream()
+        .skip(Math.max(0, steps.size() - MAX_STEPS_SHOWN))
+        .forEach(it -> story.append("%8d ms  %s%n".formatted(it.at() / MS, it.text().get())));
     return story.toString();
   }
 }

@@ -1,0 +1,78 @@
+package io.tidemark.machine.core;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class FingerprintTest {
+  record Pair(Object left, Object right) {}
+
+  static final class Bean {
+    int count;
+    transient int cache;
+  }
+
+  private static int of(Object state) {
+    return Fingerprint.of(state, 1);
+  }
+
+  @Test
+  void the_stored_hash_never_changes() {
+    assertEquals(
+        923239725,
+        of(
+            new Pair(
+                Map.of("a", List.of(1L, 2.5, true, Thread.State.NEW)),
+                List.of(
+                    Instant.ofEpochSecond(1, 2),
+                    LocalDate.EPOCH,
+                    new byte[] {1},
+                    Optional.of(new UUID(1, 2)),
+                    scala.Option.apply(3)))));
+  }
+
+  @Test
+  void the_order_of_a_set_does_not_count_even_when_only_parts_are_visited() {
+    for (int size = 1; size < 120; size++) {
+      List<Object> all =
+          new ArrayList<>(
+              IntStream.range(0, size).mapToObj(it -> Collections.nCopies(it, it)).toList());
+      int forwards = of(new Pair(new LinkedHashSet<>(all), "end"));
+      Collections.reverse(all);
+      assertEquals(forwards, of(new Pair(new LinkedHashSet<>(all), "end")));
+    }
+  }
+
+  @Test
+  void swapped_values_and_changed_fields_count_but_caches_do_not() {
+    assertNotEquals(of(new Pair(1, 2)), of(new Pair(2, 1)));
+    assertNotEquals(of(List.of(1, 2)), of(List.of(2, 1)));
+    assertNotEquals(of(Map.of(1, 3, 2, 4)), of(Map.of(1, 4, 2, 3)));
+    Bean bean = new Bean();
+    int before = of(bean);
+    bean.cache++;
+    assertEquals(before, of(bean));
+    bean.count++;
+    assertNotEquals(before, of(bean));
+  }
+
+  @Test
+  void cycles_and_huge_collections_end() {
+    List<Object> cycle = new ArrayList<>();
+    cycle.add(cycle);
+    assertNotEquals(
+        of(new Pair(cycle, Collections.nCopies(1 << 30, cycle))),
+        of(new Pair(cycle, Collections.nCopies(1 << 29, cycle))));
+  }
+}
