@@ -4,7 +4,7 @@ import akka.Done;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
-import io.tidemark.machine.core.DataFields;
+import io.tidemark.machine.reflect.DataFields;
 import io.tidemark.serialization.internal.ScalaSupport;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;

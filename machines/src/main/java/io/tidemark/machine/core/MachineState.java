@@ -1,5 +1,6 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.machine.reflect.Fingerprint;
 import java.util.ConcurrentModificationException;
 
 /**

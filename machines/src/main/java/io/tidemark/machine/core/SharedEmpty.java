@@ -1,5 +1,7 @@
 package io.tidemark.machine.core;
 
+import io.tidemark.machine.reflect.Fingerprint;
+
 /** The empty state, which all new machines share. A copy replaces it if a handler changes it. */
 final class SharedEmpty<S> {
   private final MachineLogic<S> logic;

@@ -1,8 +1,8 @@
 package io.tidemark.testkit.simulation;
 
+import io.tidemark.machine.reflect.DataFields;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,8 +16,8 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * All that an object contains, as a text. It reads the fields, so it relies on neither the
- * application's serializer nor its {@code equals} or {@code toString}. Transient fields do not
- * count.
+ * application's serializer nor its {@code equals} or {@code toString}. Transient fields and lazy
+ * values do not count.
  */
 public final class Contents {
   private static final ClassValue<List<Field>> FIELDS =
@@ -27,9 +27,7 @@ public final class Contents {
           List<Field> fields = new ArrayList<>();
           for (Class<?> each = type; each != null; each = each.getSuperclass()) {
             for (Field field : each.getDeclaredFields()) {
-              if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-                  && !field.isSynthetic()
-                  && field.trySetAccessible()) {
+              if (DataFields.holdsData(field) && !field.isSynthetic() && field.trySetAccessible()) {
                 fields.add(field);
               }
             }

@@ -1,4 +1,4 @@
-package io.tidemark.machine.core;
+package io.tidemark.machine.reflect;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;

@@ -1,4 +1,4 @@
-package io.tidemark.machine.core;
+package io.tidemark.machine.reflect;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

@@ -1,4 +1,4 @@
-package io.tidemark.machine.core;
+package io.tidemark.machine.reflect;
 
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -21,7 +21,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * of sets, maps or fields, or on the classes of collections. A field that is null, zero or empty
  * does not count. Of a collection that is too large to visit, only the size counts.
  */
-final class Fingerprint {
+public final class Fingerprint {
   /** A machine with more events has a snapshot, and replicas compare all of that. */
   private static final int THOROUGH_EVENTS = 64;
 
@@ -42,7 +42,7 @@ final class Fingerprint {
   /**
    * @param events how many the machine has had
    */
-  static int of(Object state, long events) {
+  public static int of(Object state, long events) {
     boolean isThorough = events < THOROUGH_EVENTS || events % THOROUGH_EVENTS == 0;
     return new Fingerprint(isThorough ? THOROUGH_VALUES : USUAL_VALUES).visit(state);
   }

@@ -1,4 +1,4 @@
-package io.tidemark.machine.core;
+package io.tidemark.machine.reflect;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.lang.reflect.Field;
